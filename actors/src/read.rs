@@ -51,6 +51,7 @@ mod ledger;
 mod order_movements;
 mod order_numbers;
 mod other_account;
+mod own_fields;
 mod own_methods;
 mod pages;
 mod past;

@@ -27,7 +27,7 @@ use self::{
     facets::count,
     file::{ChangeBurst, SavedProducts},
     lists::{KeptLists, ListSource, SortedList},
-    properties::{ProductProperty, PropertyTally, properties_of},
+    properties::{FieldText, ProductProperty, PropertyTally, field_texts, properties_of},
 };
 use crate::{
     id_hash::{IdMap, IdSet},
@@ -89,6 +89,7 @@ pub struct ProductEntry {
     /// The names of the options.
     options: Vec<String>,
     properties: Box<[ProductProperty]>,
+    field_texts: Box<[FieldText]>,
     pub variants: Vec<VariantEntry>,
     pub tax_class: Option<String>,
     /// Hash of the first picture.
@@ -111,7 +112,8 @@ pub struct ProductEntry {
 
 impl ProductEntry {
     fn new(id: Uid, product: Product, index: u64) -> Self {
-        let properties = properties_of(&product);
+        let field_texts = field_texts(&product);
+        let properties = properties_of(&product, &field_texts);
         let lacks_manufacturer = ProductGap::Manufacturer.is_in(&product);
         let lacks_content = ProductGap::Content.is_in(&product);
         let variants = product.variants.into_iter().map(|variant| VariantEntry {
@@ -138,6 +140,7 @@ impl ProductEntry {
             attributes: fitted(product.attributes.into_iter().collect()),
             options: fitted(product.options),
             properties,
+            field_texts,
             variants: fitted(variants.collect()),
             tax_class: product.tax_class,
             picture: product.media.into_iter().next().map(|picture| picture.hash),
@@ -267,6 +270,8 @@ pub struct ListScope {
     pub category: Option<Uid>,
     /// Values of [`PropertyCount::filter`]. One variant must have one of those of each property.
     pub filters: Vec<String>,
+    /// The keys of the own fields that count as properties.
+    pub fields: Vec<String>,
     /// Whether [`ProductMatches::properties`] and [`ProductMatches::previous`] are wanted.
     pub is_browsed: bool,
 }
@@ -838,7 +843,8 @@ impl ProductTable {
         let visible = within.and_then(|scope| scope.category).map(|id| self.with_visible_descendants(id));
         let is_browsed = within.is_some_and(|scope| scope.is_browsed);
         let filters = within.map(|scope| scope.filters.as_slice()).unwrap_or_default();
-        let mut tally = PropertyTally::new(filters, query.is_available, is_browsed);
+        let fields = within.map(|scope| scope.fields.as_slice()).unwrap_or_default();
+        let mut tally = PropertyTally::new(filters, fields, query.is_available, is_browsed);
         let matches = |product: &ProductEntry| {
             product.status == ProductStatus::Active
                 && !product.hidden

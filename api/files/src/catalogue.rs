@@ -121,6 +121,9 @@ pub struct ImportedProduct {
     /// Whether its only variant is a SKU without a product, whose name is the title.
     #[serde(skip)]
     pub is_bare_sku: bool,
+    /// The texts in the columns of own fields, by their keys.
+    #[serde(skip)]
+    pub field_cells: BTreeMap<String, String>,
 }
 
 impl ImportedProduct {
@@ -145,9 +148,13 @@ impl ImportedProduct {
 /// A category with a row of its own.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ImportedCategory {
+    /// Its row and line.
+    pub place: (u64, u64),
     pub path: String,
     pub is_hidden: bool,
     pub schedule: Vec<agora_domain::catalogue::ScheduledStatus>,
+    /// The texts in the columns of own fields, by their keys.
+    pub field_cells: BTreeMap<String, String>,
 }
 
 /// The policy of a SKU, with the codes of its components.
@@ -218,6 +225,9 @@ pub struct ImportedVariant {
     /// The name of its SKU, if that is not made from title and options.
     #[serde(skip)]
     pub sku_name: Option<String>,
+    /// The texts in the columns of own fields, by their keys.
+    #[serde(skip)]
+    pub field_cells: BTreeMap<String, String>,
 }
 
 impl ImportedVariant {
@@ -246,6 +256,7 @@ impl ImportedVariant {
             policy: None,
             safety: None,
             sku_name: None,
+            field_cells: BTreeMap::new(),
         }
     }
 

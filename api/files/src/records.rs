@@ -79,6 +79,9 @@ pub struct ImportedCustomer {
     pub level: Option<String>,
     #[serde(skip)]
     pub is_disabled: bool,
+    /// The texts in the columns of own fields, by their keys.
+    #[serde(skip)]
+    pub field_cells: std::collections::BTreeMap<String, String>,
 }
 
 /// How far an order had come when the file was written.

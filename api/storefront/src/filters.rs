@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, btree_map::Entry};
 
 use agora_api_base::response::{price::price_text, problem::ApiResult};
-use agora_domain::Money;
+use agora_domain::{Money, fields::FIELD_PREFIX};
 use agora_views::products::PropertyCount;
 use maud::{Markup, html};
 
@@ -14,10 +14,20 @@ const FEW_PRODUCTS: usize = 8;
 /// Number of properties that are unfolded although nothing is chosen in them.
 const UNFOLDED_MAX: usize = 3;
 
-/// Translates the names and values of options. Their `filter` stays the same in all languages.
+/// Translates the names and values of options and own fields. Their `filter` stays the same in all languages.
 pub fn translate(rows: &StoreRows, properties: &mut [Vec<PropertyCount>]) -> ApiResult<()> {
     let mut translations = BTreeMap::new();
     for values in properties {
+        let key = values.first().and_then(|one| one.name.strip_prefix(FIELD_PREFIX));
+        let field = key.and_then(|key| rows.offers.rules.fields.filters().find(|field| field.key == key));
+        if let Some(field) = field {
+            for one in values.iter_mut() {
+                field.label_in(rows.language.tag()).clone_into(&mut one.name);
+                one.value = field.choice_in(&one.value, rows.language.tag()).to_owned();
+            }
+            continue;
+        }
+
         let mut name = None;
         for one in values.iter_mut() {
             let translation = match translations.entry(one.product) {

@@ -57,11 +57,13 @@ pub fn newest(
     if api.tables.read_in(ViewExtent::Catalogue, |_, _| ()).is_none() {
         return Ok(page);
     }
-    with_overview(rows, page, in_index(api, &within(category, search))?)
+    with_overview(rows, page, in_index(api, &within(rows, category, search))?)
 }
 
-fn within(category: Option<CategoryId>, mut search: ProductSearch) -> ProductSearch {
-    search.within.get_or_insert_default().category = category.map(PrefixedId::uid);
+fn within(rows: &StoreRows, category: Option<CategoryId>, mut search: ProductSearch) -> ProductSearch {
+    let scope = search.within.get_or_insert_default();
+    scope.category = category.map(PrefixedId::uid);
+    scope.fields = rows.offers.rules.fields.filters().map(|field| field.key.clone()).collect();
     search
 }
 
@@ -79,7 +81,7 @@ pub fn find(
     category: Option<CategoryId>,
     search: ProductSearch,
 ) -> ApiResult<FoundTiles> {
-    let search = within(category, search);
+    let search = within(rows, category, search);
     let found = match by_own_prices(api, rows, &search)? {
         Some(found) => found,
         None => in_index(api, &search)?,

@@ -24,6 +24,7 @@ use agora_domain::{
         Category, CategoryStatus, Handling, Manufacturer, Product, ProductPicture, ProductStatus, Translation, slug_of,
     },
     document::{DocumentBody, DocumentId, state::TREE_LEVELS_MAX},
+    fields::FieldValues,
     id::PrefixedId,
     invoices::InvoiceSettings,
     order::PaymentMethod,
@@ -67,6 +68,8 @@ pub struct StoreRows {
     version: Option<PartVersion>,
     /// The buyer's language, if anything is translated into it.
     translated: Option<ShopLanguage>,
+    /// The buyer's language.
+    pub language: ShopLanguage,
     pub settings: GeneralSettings,
     pub offers: ShownOffers,
     /// Without this, the storefront is only a catalogue.
@@ -84,6 +87,8 @@ pub struct CategoryLink {
     /// Markdown.
     pub description: String,
     pub picture: Option<ProductPicture>,
+    /// Includes the values that only staff may see.
+    pub fields: FieldValues,
 }
 
 impl CategoryLink {
@@ -95,6 +100,7 @@ impl CategoryLink {
             own_name: category.name,
             description: description.unwrap_or(category.description),
             picture: category.picture,
+            fields: category.fields,
         }
     }
 
@@ -257,7 +263,17 @@ impl StoreRows {
             (index >= rows.index()).then_some(version)
         });
         let (api, version) = (api.clone(), version.flatten());
-        Ok(Self { api, rows, version, translated: None, settings, offers, takes_orders, look })
+        Ok(Self {
+            api,
+            rows,
+            version,
+            translated: None,
+            language: ShopLanguage::ENGLISH,
+            settings,
+            offers,
+            takes_orders,
+            look,
+        })
     }
 
     pub fn announces_stock(&self) -> ApiResult<bool> {
@@ -281,7 +297,7 @@ impl StoreRows {
     /// Shows products and categories in a language, as far as they are translated.
     pub fn in_language(self, language: ShopLanguage) -> ApiResult<Self> {
         let translated = self.rows.has_translations(language)?.then_some(language);
-        Ok(Self { translated, ..self })
+        Ok(Self { translated, language, ..self })
     }
 
     pub fn translation(&self, object: Uid) -> ApiResult<Option<Translation>> {

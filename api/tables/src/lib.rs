@@ -7,7 +7,7 @@ mod workbook;
 
 use std::io::{self, Write};
 
-use agora_domain::address::Address;
+use agora_domain::{address::Address, fields::FIELD_PREFIX};
 
 pub use self::archive::ArchiveWriter;
 use self::workbook::WorkbookWriter;
@@ -109,7 +109,7 @@ pub fn address_cells(address: Address) -> [String; 9] {
 
 /// Writes a table in one of the formats.
 pub struct TableWriter<W: Write> {
-    columns: Vec<TableColumn>,
+    columns: Vec<(String, ColumnKind)>,
     sink: TableSink<W>,
     line: String,
 }
@@ -128,6 +128,29 @@ impl<W: Write> TableWriter<W> {
     pub fn begin(output: W, format: TableFormat, title: &'static str, columns: &[TableColumn]) -> io::Result<Self> {
         let names: Vec<&str> = columns.iter().map(|column| column.name).collect();
         Self::with_headings(output, format, title, columns, &names)
+    }
+
+    /// Begins a table that has a further column for each of the own fields with these `keys`.
+    ///
+    /// # Errors
+    /// When the output cannot be written.
+    pub fn with_fields(
+        output: W,
+        format: TableFormat,
+        title: &'static str,
+        columns: &[TableColumn],
+        keys: &[String],
+    ) -> io::Result<Self> {
+        let own: Vec<String> = keys.iter().map(|key| format!("{FIELD_PREFIX}{key}")).collect();
+        let mut names: Vec<&str> = columns.iter().map(|column| column.name).collect();
+        names.extend(own.iter().map(String::as_str));
+        let mut all = columns.to_vec();
+        all.resize(names.len(), TableColumn::text(FIELD_PREFIX));
+
+        let mut table = Self::with_headings(output, format, title, &all, &names)?;
+        table.columns.truncate(columns.len());
+        table.columns.extend(own.into_iter().map(|name| (name, ColumnKind::Text)));
+        Ok(table)
     }
 
     /// Begins a table whose first row is for people. NDJSON still has the names of the columns.
@@ -158,7 +181,8 @@ impl<W: Write> TableWriter<W> {
                 TableSink::Text(output)
             }
         };
-        Ok(Self { columns: columns.to_vec(), sink, line: String::new() })
+        let columns = columns.iter().map(|column| (column.name.to_owned(), column.kind)).collect();
+        Ok(Self { columns, sink, line: String::new() })
     }
 
     /// Writes a row with one cell for each column.
@@ -175,7 +199,7 @@ impl<W: Write> TableWriter<W> {
                     if at > 0 {
                         output.write_all(b",")?;
                     }
-                    write_member(output, *column, cell.as_ref())?;
+                    write_member(output, column, cell.as_ref())?;
                 }
                 output.write_all(b"}\n")
             }
@@ -185,7 +209,7 @@ impl<W: Write> TableWriter<W> {
                     if at > 0 {
                         self.line.push(',');
                     }
-                    push_cell(&mut self.line, cell.as_ref(), column.kind);
+                    push_cell(&mut self.line, cell.as_ref(), column.1);
                 }
                 self.line.push_str("\r\n");
                 output.write_all(self.line.as_bytes())
@@ -205,10 +229,10 @@ impl<W: Write> TableWriter<W> {
     }
 }
 
-fn write_member(output: &mut impl Write, column: TableColumn, cell: &str) -> io::Result<()> {
-    serde_json::to_writer(&mut *output, column.name)?;
+fn write_member(output: &mut impl Write, (name, kind): &(String, ColumnKind), cell: &str) -> io::Result<()> {
+    serde_json::to_writer(&mut *output, name)?;
     output.write_all(b":")?;
-    match column.kind {
+    match kind {
         ColumnKind::Number | ColumnKind::Decimal if cell.is_empty() => output.write_all(b"null"),
         ColumnKind::Number | ColumnKind::Decimal => output.write_all(cell.as_bytes()),
         ColumnKind::Text | ColumnKind::Code | ColumnKind::Time => {

@@ -23,6 +23,7 @@ use crate::{
         AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, ListKey, PersonalData, RefusalCode,
         SELLING_LEVEL, TERMS_LEVEL,
     },
+    fields::{FieldValues, GivenValues},
     id::{AccountId, PrefixedId, Uid, as_text},
     lengths::NAME_CHARS_MAX,
     people::{AuditTopic, Permission, email_key},
@@ -181,6 +182,9 @@ pub struct Customer {
     /// The places in which the customer pays no tax.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tax_exemptions: Vec<TaxExemption>,
+    /// The values of own fields, by their keys.
+    #[serde(default, skip_serializing_if = "FieldValues::is_empty")]
+    pub fields: FieldValues,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -259,6 +263,8 @@ pub enum CustomerAction {
         phone: Option<String>,
         #[serde(default, skip_serializing_if = "Option::is_none")]
         tax_exemptions: Option<Vec<TaxExemption>>,
+        #[serde(default, skip_serializing_if = "GivenValues::is_empty")]
+        fields: GivenValues,
     },
     /// Replaces the address `id`, or adds one.
     SaveAddress {
@@ -334,6 +340,7 @@ impl Customer {
             note: String::new(),
             erased_at: None,
             tax_exemptions: Vec::new(),
+            fields: FieldValues::new(),
         }
     }
 
@@ -619,6 +626,8 @@ impl DocumentBody for Customer {
             ("erased_at", AUDIT_LEVEL),
             ("tax_exemptions", TERMS_LEVEL),
             ("manage/tax_exemptions", TERMS_LEVEL),
+            ("fields", TERMS_LEVEL),
+            ("manage/fields", TERMS_LEVEL),
             ("revoked_index", TERMS_LEVEL),
             ("change_email/revoked_index", TERMS_LEVEL),
             ("set_email/revoked_index", TERMS_LEVEL),
@@ -626,7 +635,7 @@ impl DocumentBody for Customer {
         personal_data: Some(&PersonalData {
             owners: "account_id",
             texts: "name",
-            emptied: "phone addresses tags note tax_exemptions",
+            emptied: "phone addresses tags note tax_exemptions fields",
             nulls: "email new_email code password_hash imported/number",
             ..PersonalData::EMPTY
         }),
@@ -695,6 +704,7 @@ impl DocumentBody for Customer {
                 self.name = self.email.as_deref().and_then(|email| email.split('@').next()).map(short_name);
                 self.phone.clear();
                 self.addresses.clear();
+                self.fields.clear();
                 (self.accepts_marketing, self.accepts_sms_marketing) = (None, None);
                 return self.perform(CustomerAction::SetPasswordByLink { password_hash });
             }
@@ -754,8 +764,10 @@ impl DocumentBody for Customer {
                 name,
                 phone,
                 tax_exemptions,
+                fields,
             } => {
                 self.tax_exemptions = tax_exemptions.unwrap_or(self.tax_exemptions);
+                self.fields = fields.applied_to(self.fields);
                 self.level = level.or(self.level).filter(|level| !level.is_empty());
                 if let Some(status) = status.filter(|status| *status != self.status) {
                     self = Self { status, ..self.signed_out() };

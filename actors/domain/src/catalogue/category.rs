@@ -10,8 +10,9 @@ use super::picture::ProductPicture;
 use crate::{
     document::{
         AUDIT_LEVEL, CodedRefusal, DOCUMENTS_LEVEL, DocumentBody, DocumentId, DocumentKind, DocumentList,
-        DocumentReference, Due, ListKey,
+        DocumentReference, Due, ListKey, TERMS_LEVEL,
     },
+    fields::FieldValues,
     id::{PrefixedId, Uid},
     people::{AuditTopic, Permission},
     time::Timestamp,
@@ -61,6 +62,9 @@ pub struct Category {
     /// Shown on its page.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub picture: Option<ProductPicture>,
+    /// The values of own fields, by their keys.
+    #[serde(default, skip_serializing_if = "FieldValues::is_empty")]
+    pub fields: FieldValues,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -74,7 +78,15 @@ impl Category {
     /// Returns an active category without a schedule, a text or a picture.
     pub fn new(name: String, parent_id: Option<DocumentId<Self>>) -> Self {
         let (status, schedule) = (CategoryStatus::Active, Vec::new());
-        Self { name, parent_id, status, schedule, description: String::new(), picture: None }
+        Self {
+            name,
+            parent_id,
+            status,
+            schedule,
+            description: String::new(),
+            picture: None,
+            fields: FieldValues::new(),
+        }
     }
 
     /// Returns the key of the list of all categories directly below `parent_id`.
@@ -93,7 +105,7 @@ impl DocumentBody for Category {
         read_permission: Permission::CatalogRead,
         audit_topic: AuditTopic::Catalog,
         level: DOCUMENTS_LEVEL,
-        additions: &[("description", AUDIT_LEVEL), ("picture", AUDIT_LEVEL)],
+        additions: &[("description", AUDIT_LEVEL), ("picture", AUDIT_LEVEL), ("fields", TERMS_LEVEL)],
         personal_data: None,
     };
     type Action = CategoryAction;

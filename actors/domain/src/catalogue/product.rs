@@ -21,6 +21,7 @@ use crate::{
         AUDIT_LEVEL, CodedRefusal, DOCUMENTS_LEVEL, DocumentBody, DocumentId, DocumentKind, DocumentReference, ListKey,
         SELLING_LEVEL, TERMS_LEVEL,
     },
+    fields::FieldValues,
     id::{PrefixedId, SkuId, as_text},
     markdown::{RenderedText, render},
     people::{AuditTopic, Permission},
@@ -165,6 +166,9 @@ pub struct ProductVariant {
     /// The quantity whose price is shown, such as `100 g`. A shop with the duty `unit_prices` ignores it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub content_base: Option<String>,
+    /// The values of own fields, by their keys.
+    #[serde(default, skip_serializing_if = "FieldValues::is_empty")]
+    pub fields: FieldValues,
 }
 
 impl ProductVariant {
@@ -243,6 +247,9 @@ pub struct Product {
     /// Warnings and safety information, as plain text.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub safety_warnings: Option<String>,
+    /// The values of own fields, by their keys.
+    #[serde(default, skip_serializing_if = "FieldValues::is_empty")]
+    pub fields: FieldValues,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -335,6 +342,8 @@ impl DocumentBody for Product {
             ("variants/compare_at_kind", TERMS_LEVEL),
             ("variants/content", TERMS_LEVEL),
             ("variants/content_base", TERMS_LEVEL),
+            ("fields", TERMS_LEVEL),
+            ("variants/fields", TERMS_LEVEL),
         ],
         personal_data: None,
     };

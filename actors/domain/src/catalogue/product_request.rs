@@ -21,6 +21,7 @@ use super::{
 };
 use crate::{
     document::{AUDIT_LEVEL, BODY_BYTES_MAX, CodedRefusal, DocumentId, DocumentOperation},
+    fields::GivenValues,
     id::{SkuId, as_text},
     json_reader::from_json,
     lengths::NAME_CHARS_MAX,
@@ -72,6 +73,8 @@ pub struct ProductFields {
     pub manufacturer_id: Option<Option<DocumentId<Manufacturer>>>,
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     pub safety_warnings: Option<Option<String>>,
+    #[serde(default, skip_serializing_if = "GivenValues::is_empty")]
+    pub fields: GivenValues,
     /// Empty, or one entry for each variant. Used from feature level 8.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub omitted: Vec<OmittedFields>,
@@ -110,6 +113,8 @@ pub struct RequestedVariant {
     pub content: Option<Option<String>>,
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     pub content_base: Option<Option<String>>,
+    #[serde(default, skip_serializing_if = "GivenValues::is_empty")]
+    pub fields: GivenValues,
 }
 
 /// Reads a field in which null removes the value, unlike a missing one.
@@ -134,6 +139,7 @@ impl RequestedVariant {
             compare_at_kind: None,
             content: None,
             content_base: None,
+            fields: GivenValues::default(),
         }
     }
 
@@ -158,6 +164,7 @@ impl RequestedVariant {
             compare_at_kind: self.compare_at_kind.unwrap_or_else(|| old?.compare_at_kind),
             content: self.content.clone().unwrap_or_else(|| old?.content.clone()),
             content_base: self.content_base.clone().unwrap_or_else(|| old?.content_base.clone()),
+            fields: self.fields.applied_to(old.map(|old| old.fields.clone()).unwrap_or_default()),
         }
     }
 }
@@ -223,6 +230,11 @@ impl ProductFields {
         }
     }
 
+    /// Whether it sets own fields of the product or of a variant.
+    pub fn has_own_fields(&self) -> bool {
+        !self.fields.is_empty() || self.variants.iter().flatten().any(|variant| !variant.fields.is_empty())
+    }
+
     /// Fills in what the variants omit with their values in `stored`.
     pub fn keep_omitted(&mut self, stored: &Product) {
         let omitted = mem::take(&mut self.omitted);
@@ -273,6 +285,7 @@ impl ProductFields {
         set(&mut product.withdrawal_exception, self.withdrawal_exception);
         set(&mut product.manufacturer_id, self.manufacturer_id);
         set(&mut product.safety_warnings, self.safety_warnings);
+        product.fields = self.fields.applied_to(product.fields);
         if let Some(external_id) = self.external_id {
             product.external_id = Some(external_id).filter(|id| !id.is_empty());
         }

@@ -70,6 +70,7 @@ mod tests {
             compare_at_kind: None,
             content: None,
             content_base: None,
+            fields: [].into(),
         });
         Product { options: words("Size Colour"), variants: variants.collect(), ..Product::default() }
     }

@@ -1,14 +1,15 @@
-//! Filters by options and attributes, with the number of products for each value.
+//! Filters by options, attributes and own fields, with the number of products for each value.
 //!
 //! A product keeps the set of its variants for each value, so that "red, L and available" means one
 //! variant with all three. Names and values are compared by their hashes, without case.
 
 use std::{
     cmp::Reverse,
+    collections::BTreeMap,
     hash::{DefaultHasher, Hash, Hasher},
 };
 
-use agora_domain::{Uid, catalogue::Product};
+use agora_domain::{Uid, catalogue::Product, command::NAME_CHARS_MAX, fields::FIELD_PREFIX};
 use serde::{Deserialize, Serialize};
 
 use super::ProductEntry;
@@ -33,7 +34,7 @@ pub(super) struct ProductProperty {
     /// Also depends on the name.
     value: u64,
     variants: VariantSet,
-    /// The position among the product's options, followed by its attributes.
+    /// The position among the product's options, followed by its attributes and the texts of its own fields.
     at: usize,
 }
 
@@ -52,7 +53,26 @@ pub(super) fn hashes(filter: &str) -> (u64, u64) {
     (of_name, hasher.finish())
 }
 
-pub(super) fn properties_of(product: &Product) -> Box<[ProductProperty]> {
+/// Name and value of a text in an own field, and the variants that have it.
+pub(super) type FieldText = (String, String, VariantSet);
+
+/// Returns all texts that can be choices. A search says which fields are filters, so a change of a
+/// definition needs no new index.
+pub(super) fn field_texts(product: &Product) -> Box<[FieldText]> {
+    let variants = product.variants.iter().enumerate().map(|(at, variant)| (&variant.fields, VariantSet::of(at)));
+    let mut all: BTreeMap<(&String, &String), VariantSet> = BTreeMap::new();
+    for (values, having) in variants.chain([(&product.fields, VariantSet::ALL)]) {
+        for (key, value) in values {
+            for text in value.texts().iter().filter(|text| text.chars().count() <= NAME_CHARS_MAX) {
+                let known = all.entry((key, text)).or_default();
+                *known = known.or(having);
+            }
+        }
+    }
+    all.into_iter().map(|((key, text), having)| (format!("{FIELD_PREFIX}{key}"), text.clone(), having)).collect()
+}
+
+pub(super) fn properties_of(product: &Product, fields: &[FieldText]) -> Box<[ProductProperty]> {
     let mut all: Vec<ProductProperty> = Vec::new();
     let mut add = |at: usize, name: &str, value: &str, variants: VariantSet| {
         if value.trim().is_empty() {
@@ -71,6 +91,9 @@ pub(super) fn properties_of(product: &Product) -> Box<[ProductProperty]> {
     }
     for (at, (name, value)) in product.attributes.iter().enumerate() {
         add(product.options.len() + at, name, value, VariantSet::ALL);
+    }
+    for (at, (name, value, variants)) in fields.iter().enumerate() {
+        add(product.options.len() + product.attributes.len() + at, name, value, *variants);
     }
     all.into()
 }
@@ -95,6 +118,8 @@ type CountedValue<'a> = (usize, &'a ProductEntry, &'a ProductProperty);
 pub(super) struct PropertyTally<'a> {
     /// The chosen values by their names. A variant needs one value of each name.
     chosen: Vec<(u64, Vec<u64>)>,
+    /// The names of the own fields that are filters. All others are neither counted nor matched.
+    fields: Vec<u64>,
     only_available: bool,
     is_counting: bool,
     counts: IdMap<u64, CountedValue<'a>>,
@@ -103,7 +128,7 @@ pub(super) struct PropertyTally<'a> {
 }
 
 impl<'a> PropertyTally<'a> {
-    pub(super) fn new(filters: &[String], only_available: bool, is_counting: bool) -> Self {
+    pub(super) fn new(filters: &[String], keys: &[String], only_available: bool, is_counting: bool) -> Self {
         let mut chosen: Vec<(u64, Vec<u64>)> = Vec::new();
         for (name, value) in filters.iter().take(FILTERS_MAX).map(|filter| hashes(filter)) {
             match chosen.iter_mut().find(|(known, _)| *known == name) {
@@ -111,7 +136,8 @@ impl<'a> PropertyTally<'a> {
                 None => chosen.push((name, vec![value])),
             }
         }
-        Self { chosen, only_available, is_counting, counts: IdMap::default(), names: IdMap::default() }
+        let fields = keys.iter().map(|key| hashes(&format!("{FIELD_PREFIX}{key}")).0).collect();
+        Self { chosen, fields, only_available, is_counting, counts: IdMap::default(), names: IdMap::default() }
     }
 
     /// Counts the values of a product, and returns whether it has the chosen ones.
@@ -123,17 +149,17 @@ impl<'a> PropertyTally<'a> {
         let mut meeting = if self.only_available { product.listing().available } else { VariantSet::ALL };
         let mut near = meeting;
         for (_, values) in &self.chosen {
-            let having = having(product, values);
+            let having = having(product, values, &self.fields);
             near = near.and(having).or(meeting);
             meeting = meeting.and(having);
         }
         if self.is_counting && !near.is_empty() {
             for property in &product.properties {
                 let counted = match self.chosen.iter().find(|(name, _)| *name == property.name) {
-                    Some((_, values)) => meeting.or(near.without(having(product, values))),
+                    Some((_, values)) => meeting.or(near.without(having(product, values, &self.fields))),
                     None => meeting,
                 };
-                if !counted.and(property.variants).is_empty() {
+                if !counted.and(property.variants).is_empty() && is_public(product, property, &self.fields) {
                     self.count(product, property);
                 }
             }
@@ -187,14 +213,22 @@ impl<'a> PropertyTally<'a> {
     }
 }
 
+fn is_public(product: &ProductEntry, property: &ProductProperty, fields: &[u64]) -> bool {
+    property.at < product.options.len() + product.attributes.len() || fields.contains(&property.name)
+}
+
 /// Returns the variants that have one of some values.
-fn having(product: &ProductEntry, values: &[u64]) -> VariantSet {
+fn having(product: &ProductEntry, values: &[u64], fields: &[u64]) -> VariantSet {
     let properties = product.properties.iter().filter(|property| values.contains(&property.value));
+    let properties = properties.filter(|property| is_public(product, property, fields));
     properties.fold(VariantSet::default(), |all, property| all.or(property.variants))
 }
 
 /// Returns the name and the value as the product writes them.
 fn texts<'a>(product: &'a ProductEntry, property: &ProductProperty) -> Option<(&'a str, &'a str)> {
+    if let Some(at) = property.at.checked_sub(product.options.len() + product.attributes.len()) {
+        return product.field_texts.get(at).map(|(name, value, _)| (name.as_str(), value.as_str()));
+    }
     let Some(name) = product.options.get(property.at) else {
         let (name, value) = product.attributes.get(property.at.checked_sub(product.options.len())?)?;
         return Some((name.as_str(), value.as_str()));

@@ -1,7 +1,11 @@
 //! Masks how customers can be reached. Support sees enough to recognize a caller, but cannot copy
 //! the shop's contacts.
 
-use agora_domain::{address::Address, people::Permission};
+use agora_domain::{
+    address::Address,
+    fields::{FieldOwner, FieldValue, FieldValues, OwnFields},
+    people::Permission,
+};
 
 use crate::access::auth::Caller;
 
@@ -47,6 +51,21 @@ impl Caller {
             return self.shown_address(address);
         }
         Address { country: address.country, region: address.region, ..Address::default() }
+    }
+
+    /// A customer's own texts and dates can be a further address or a birthday.
+    pub fn shown_customer_fields(&self, all: &OwnFields, mut values: FieldValues) -> FieldValues {
+        if self.sees_contacts {
+            return values;
+        }
+
+        for (key, value) in &mut values {
+            let is_chosen = all.find(FieldOwner::Customer, key).is_some_and(|field| field.kind.has_choices());
+            if matches!(value, FieldValue::Text(_)) && !is_chosen {
+                *value = FieldValue::Text(MASK.to_owned());
+            }
+        }
+        values
     }
 
     fn shown(&self, text: String, mask: impl FnOnce(&str) -> String) -> String {

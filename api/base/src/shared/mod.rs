@@ -12,6 +12,7 @@ pub mod opening;
 pub mod opening_stock;
 pub mod order_lines;
 pub mod order_status;
+pub mod own_fields;
 pub mod pages;
 pub mod past_orders;
 pub mod postal_address;

@@ -79,7 +79,7 @@ impl FieldTape<'_> {
         self.each([&mut product.is_plain_text, &mut product.hidden, &mut product.is_bare_sku], Self::flag);
         self.each([&mut product.categories, &mut product.hidden_categories, &mut product.tags], Self::texts);
         self.each([&mut product.options, &mut product.pictures], Self::texts);
-        self.each([&mut product.attributes, &mut product.picture_texts], Self::map);
+        self.each([&mut product.attributes, &mut product.picture_texts, &mut product.field_cells], Self::map);
         self.list(&mut product.variants, || ImportedVariant::new((0, 0), String::new(), NO_PRICE), Self::variant);
 
         let statuses = [Visibility::Draft, Visibility::Active, Visibility::Archived];
@@ -90,6 +90,7 @@ impl FieldTape<'_> {
         self.each([&mut variant.row, &mut variant.line], Self::number);
         self.text(&mut variant.sku_code);
         self.texts(&mut variant.options);
+        self.map(&mut variant.field_cells);
         self.price(&mut variant.price);
         self.each([&mut variant.is_tracked, &mut variant.can_backorder], Self::flag);
         self.each([&mut variant.needs_shipping, &mut variant.sellable], Self::flag);
@@ -222,6 +223,7 @@ mod tests {
             policy: None,
             safety: None,
             sku_name: Some("Large tea".into()),
+            field_cells: [("grade".into(), "A".into())].into(),
         };
         ImportedProduct {
             row: 4_095,
@@ -245,6 +247,7 @@ mod tests {
             picture_texts: [("tea.png".into(), "A cup".into())].into(),
             plain_fields: vec![("external_id", String::new())],
             is_bare_sku: true,
+            field_cells: [("harvest".into(), "2026".into())].into(),
         }
     }
 

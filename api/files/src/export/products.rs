@@ -159,6 +159,8 @@ pub enum ProductLayout {
 pub struct ProductFile<W: Write> {
     table: TableWriter<W>,
     layout: ProductLayout,
+    /// The keys of the own fields that have a column.
+    keys: Vec<String>,
 }
 
 type Cell<'a> = Cow<'a, str>;
@@ -189,9 +191,18 @@ impl<W: Write> ProductFile<W> {
     /// # Errors
     /// When the output cannot be written.
     pub fn begin(output: W, format: TableFormat, layout: ProductLayout) -> io::Result<Self> {
+        Self::with_fields(output, format, layout, Vec::new())
+    }
+
+    /// Begins a file with columns for the own fields with these `keys`. Shopify's file has none.
+    ///
+    /// # Errors
+    /// When the output cannot be written.
+    pub fn with_fields(output: W, format: TableFormat, layout: ProductLayout, keys: Vec<String>) -> io::Result<Self> {
+        let keys = if layout == ProductLayout::Agora { keys } else { Vec::new() };
         let own: Vec<_> = COLUMNS.iter().map(|(column, _)| *column).collect();
         let columns = if layout == ProductLayout::Agora { &own } else { SHOPIFY_COLUMNS };
-        Ok(Self { table: TableWriter::begin(output, format, "Products", columns)?, layout })
+        Ok(Self { table: TableWriter::with_fields(output, format, "Products", columns, &keys)?, layout, keys })
     }
 
     /// Writes a row for each variant of a product. The fields of the product are on the first row. A
@@ -206,10 +217,14 @@ impl<W: Write> ProductFile<W> {
         };
         for at in 0..product.variants.len().max(pictures).max(1) {
             let variant = product.variants.get(at);
-            let cells = match self.layout {
+            let mut cells = match self.layout {
                 ProductLayout::Agora => own_cells(product, variant, at == 0),
                 ProductLayout::Shopify { currency } => shopify_cells(product, variant, at, currency),
             };
+            for key in &self.keys {
+                let text = product.field_cells.get(key).filter(|_| at == 0).or_else(|| variant?.field_cells.get(key));
+                cells.push(optional(text.map(String::as_str)));
+            }
             self.table.row(&cells)?;
         }
         Ok(())
@@ -236,6 +251,7 @@ impl<W: Write> ProductFile<W> {
         cells[position("Hidden")] = flag(category.is_hidden);
         cells[position("Category schedule")] = join(schedule);
         cells[position("Row type")] = "category".into();
+        cells.extend(self.keys.iter().map(|key| optional(category.field_cells.get(key).map(String::as_str))));
         self.table.row(&cells)
     }
 

@@ -15,6 +15,7 @@ use crate::{
     catalogue::{ImportedCategory, ImportedPolicy, ImportedProduct, ImportedSafety, ImportedVariant},
     escape::{split_marked, split_pair, unescape_text},
     export::plain_columns,
+    field_cells::OwnFieldColumns,
     problem::ProblemCode,
     shelf::{Shelf, list, one_line},
     table::{Cells, ColumnIndex, Columns, key},
@@ -39,6 +40,7 @@ pub struct OwnColumns {
     sku_name: Option<ColumnIndex>,
     schedule: Option<ColumnIndex>,
     row_type: Option<ColumnIndex>,
+    own_fields: OwnFieldColumns,
 }
 
 /// Returns the items of a cell such as `NORTH=7, HZ=2`, or `None` if one is invalid or there twice.
@@ -70,6 +72,7 @@ impl OwnColumns {
             sku_name: columns.take(&["sku name"]),
             schedule: columns.take(&["category schedule"]),
             row_type: columns.take(&["row type"]),
+            own_fields: OwnFieldColumns::take(columns),
         }
     }
 
@@ -94,7 +97,14 @@ impl OwnColumns {
             );
             shelf.problems.change(&cells.place(self.schedule), ProblemCode::InvalidDate, message);
         }
-        let category = ImportedCategory { path: one_line(&path), is_hidden, schedule: schedule.unwrap_or_default() };
+        let field_cells = self.own_fields.read(cells, shelf);
+        let category = ImportedCategory {
+            place: (cells.record.row, cells.record.line),
+            path: one_line(&path),
+            is_hidden,
+            schedule: schedule.unwrap_or_default(),
+            field_cells,
+        };
         shelf.catalogue.categories.push(category);
     }
 
@@ -107,6 +117,7 @@ impl OwnColumns {
         shelf: &mut Shelf,
     ) {
         product.is_bare_sku = cells.text(self.row_type).eq_ignore_ascii_case("sku");
+        product.field_cells = self.own_fields.read(cells, shelf);
         let is_markdown = cells.text(self.description_format).eq_ignore_ascii_case("markdown");
         product.markdown = is_markdown.then(|| product.description.clone());
         for (field, column) in &self.plain_fields {
@@ -122,6 +133,7 @@ impl OwnColumns {
     }
 
     pub fn read_variant(&self, variant: &mut ImportedVariant, cells: &Cells<'_>, shelf: &mut Shelf) {
+        variant.field_cells = self.own_fields.read(cells, shelf);
         let total = variant.on_hand.unwrap_or(0);
         let located = quantities(cells, self.located)
             .map(|all| all.into_iter().map(|(name, units)| (name, u64::from(units))).collect::<Vec<_>>());

@@ -10,6 +10,7 @@ use crate::{
     contacts::{FieldColumns, FieldRow},
     delimited::Record,
     escape::{split_pair, unescape_code},
+    field_cells::OwnFieldColumns,
     fields::{AddressPart, ColumnField},
     problem::ProblemCode,
     records::{ImportedAddress, ImportedCustomer},
@@ -43,6 +44,7 @@ pub struct OwnCustomers {
     wallet: Option<ColumnIndex>,
     currency: Option<ColumnIndex>,
     other_wallets: Option<ColumnIndex>,
+    own_fields: OwnFieldColumns,
     /// Sums of the balances, in minor units.
     balances: BTreeMap<Currency, i64>,
     /// Number of balances that are no amount in a known currency.
@@ -64,6 +66,7 @@ impl OwnCustomers {
             wallet: find("wallet"),
             currency: find("currency"),
             other_wallets: find("other_wallets"),
+            own_fields: OwnFieldColumns::find(columns),
             balances: BTreeMap::new(),
             unreadable: 0,
             first_balance: None,
@@ -76,6 +79,7 @@ impl OwnCustomers {
 
     pub fn complete(&self, customer: &mut ImportedCustomer, cells: &Cells<'_>, shelf: &mut Shelf) {
         customer.level = self.level.map(|at| unescape_code(cells.text(Some(at))).to_owned());
+        customer.field_cells = self.own_fields.read(cells, shelf);
         customer.is_disabled = shelf.flag_or(cells, self.status, &DISABLED).unwrap_or(false);
         customer.addresses.extend(self.further_addresses(cells, shelf));
         let fields = FieldColumns(self.since.map(|at| (at, ColumnField::Date)).into_iter().collect());

@@ -11,6 +11,7 @@ use super::{
 };
 use crate::{
     contacts::FieldColumns,
+    field_cells::OwnFieldColumns,
     fields::{ColumnField, TableMode, currency_in},
     record_columns::{OWN_CUSTOMERS, RecordFormat, named},
     table::Columns,
@@ -44,6 +45,7 @@ pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {
     columns.take_only(|at| items.contains(&at) || fields.0.iter().any(|(taken, _)| *taken == at));
     if format.name == OWN_CUSTOMERS {
         columns.take_all(|key, _| own_customers::IMPORTED.contains(&key).then_some(()));
+        OwnFieldColumns::take(columns);
     }
     Some(reader(columns, fields, format.mode, Some(format)))
 }

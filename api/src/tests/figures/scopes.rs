@@ -101,7 +101,7 @@ const SCOPED: &str = "\
 /// `Call::check_whole_shop`.
 const WITHOUT_SALES: &str = "\
     getAppliedCountry getConsumerRules listBulkChanges getBulkChange listBulkFailures \
-    listManufacturers getManufacturer getPriorPrices \
+    listManufacturers getManufacturer getPriorPrices listFields getField listStorefrontFields \
     listApps getApp getAppProtocol listPaymentMethods getPaymentMethod \
     listCarrierAccounts getCarrierAccount listCategories listCategoryTree getCategory \
     getAftersaleSettings getCheckoutSettings getCommissionSettings getInvoiceSettings getCustomerLevels getLook \

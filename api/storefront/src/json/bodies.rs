@@ -6,6 +6,7 @@ use agora_domain::{
     Currency, SkuId,
     catalogue::WithdrawalException,
     document::DocumentId,
+    fields::FieldValues,
     pricing::{DeliveryDays, FlashSale, MissedBalance},
     shop::{ConsumerRules, ShopLanguage},
 };
@@ -65,6 +66,9 @@ pub struct StorefrontCategory {
     pub picture: Option<StorefrontPicture>,
     /// Null for a category at the top.
     pub parent_id: Option<CategoryId>,
+    /// The values of public own fields, by their keys.
+    #[serde(skip_serializing_if = "FieldValues::is_empty")]
+    pub fields: FieldValues,
     /// The address of its page in the storefront, to share it.
     pub url: String,
 }
@@ -195,6 +199,9 @@ pub struct StorefrontProduct<'a> {
     pub description_html: String,
     /// Properties that all variants share.
     pub attributes: Vec<StorefrontAttribute>,
+    /// The values of public own fields, by their keys.
+    #[serde(skip_serializing_if = "FieldValues::is_empty")]
+    pub fields: FieldValues,
     /// The product's first visible category and those above it, the topmost first.
     pub breadcrumbs: Vec<StorefrontCategory>,
     /// In the order in which they are shown.
@@ -258,6 +265,9 @@ pub struct StorefrontVariant<'a> {
     /// The delivery times within the shop's country, for each shipping method that has one.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub deliveries: Vec<StorefrontDelivery>,
+    /// The values of public own fields, by their keys.
+    #[serde(skip_serializing_if = "FieldValues::is_empty")]
+    pub fields: FieldValues,
 }
 
 #[derive(Serialize, JsonSchema)]

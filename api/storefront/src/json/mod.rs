@@ -3,6 +3,7 @@
 //! It reads the same [`StoreRows`] as the pages, and so has their products, prices and limits.
 
 mod bodies;
+mod fields;
 mod pages;
 mod parameters;
 mod views;
@@ -30,7 +31,7 @@ use agora_api_base::{
     subject::{Chapter, Subject},
     web::{serve_text, shop_address},
 };
-use agora_domain::{SkuId, Uid, id::PrefixedId, people::Permission, shop::ShopLanguage};
+use agora_domain::{SkuId, Uid, fields::FieldOwner, id::PrefixedId, people::Permission, shop::ShopLanguage};
 use agora_views::ViewExtent;
 use http::{
     StatusCode,
@@ -39,6 +40,7 @@ use http::{
 
 use self::{
     bodies::{StorefrontCategories, StorefrontProduct, StorefrontProductPage, StorefrontShop, StorefrontVariantNames},
+    fields::StorefrontFields,
     pages::{StorefrontPage, StorefrontPages},
     parameters::{PAGE_PRODUCTS_MAX, parameter},
     views::{CatalogueJson, property, variant_name},
@@ -105,6 +107,10 @@ fn endpoints() -> Vec<Endpoint> {
             .about("Returns the titles and named options of SKUs, for the lines of a cart or an order.")
             .reads(&["sku_ids"])
             .returns::<StorefrontVariantNames>(),
+        Endpoint::get("/api/v2/storefront/fields", Access::Visitor, "listStorefrontFields", own_fields)
+            .about("Lists the own fields that buyers read or enter, in the order in which they are shown.")
+            .reads(&["on"])
+            .returns::<StorefrontFields>(),
     ];
     let opened = |endpoint: Endpoint| {
         endpoint.needs(Permission::CatalogRead).open_to(OpenTo::AlsoCartToken).for_one_account().describes(parameter)
@@ -190,6 +196,11 @@ async fn shop(call: Call) -> ApiResult<Reply> {
     answer(&call, 0, |_, shown| Ok(json_text(&shown.shop(&OwnFrame::read(shown.rows)?)))).await
 }
 
+async fn own_fields(call: Call) -> ApiResult<Reply> {
+    let on = call.query()?.read_choice("on", &FieldOwner::ALL, FieldOwner::as_str)?;
+    answer(&call, 0, move |_, shown| Ok(json_text(&StorefrontFields::new(shown.rows, on)))).await
+}
+
 async fn categories(call: Call) -> ApiResult<Reply> {
     let root = category_in(&call.query()?, "parent")?;
     answer(&call, 0, move |_, shown| {
@@ -218,6 +229,7 @@ async fn products(call: Call) -> ApiResult<Reply> {
     let limit = limit.unwrap_or(TILES_MAX);
     let text = query.search_text()?.unwrap_or_default();
     let choice = ListChoice::of_query(&query, text.trim())?;
+    fields::check_filters(&query, &call.api.shop.rules()?.fields)?;
     let list = format!("storefront {:?} {:?}", category.map(|id| id.to_string()), choice.parameters());
     let cursor = query.given("cursor").map(|text| call.api.cursors.open_ranked(&list, text)).transpose()?;
     let has_properties = query.read_switch("properties", "the values to filter by")?;

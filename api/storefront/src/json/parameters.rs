@@ -4,7 +4,7 @@ use agora_api_base::{
     request::parameters::{amount, like, search, switch, with_default},
     response::schema::{about, id, one_of, whole},
 };
-use agora_domain::id::PrefixedId;
+use agora_domain::{fields::FieldOwner, id::PrefixedId};
 use serde_json::Value;
 
 use crate::{
@@ -22,6 +22,7 @@ pub fn parameter(name: &str) -> Option<Value> {
         "category" => {
             about(id(CategoryId::PREFIX), "Selects the products in a category and the visible ones below it.")
         }
+        "on" => about(one_of(&FieldOwner::ALL.map(FieldOwner::as_str)), "Selects the fields of these objects."),
         "q" => search("Words to search for."),
         "sort" => about(
             one_of(&ListChoice::order_names()),

@@ -4,6 +4,7 @@ use agora_api_base::response::{money::MoneyView, problem::ApiResult, text::Text,
 use agora_domain::{
     Money, SkuId,
     catalogue::{ContentMeasure, Product, ProductPicture, sku_name},
+    fields::FieldOwner,
     markdown::render,
     pricing::RuleStatus,
     shop::ConsumerRules,
@@ -116,6 +117,7 @@ impl CatalogueJson<'_> {
             description_html: render(&link.description, &self.origin).html,
             picture: link.picture.as_ref().map(|picture| self.picture(picture)),
             parent_id: parent,
+            fields: self.rows.offers.rules.fields.public(FieldOwner::Category, &link.fields),
             url: self.url(&link.path()),
         }
     }
@@ -163,6 +165,7 @@ impl CatalogueJson<'_> {
             description: text.plain,
             description_html: text.html,
             attributes: Vec::from_iter(attributes),
+            fields: self.rows.offers.rules.fields.public(FieldOwner::Product, &content.fields),
             breadcrumbs: Vec::from_iter(breadcrumbs),
             pictures: Vec::from_iter(content.media.iter().map(|picture| self.picture(picture))),
             options: &content.options,
@@ -202,6 +205,7 @@ impl CatalogueJson<'_> {
             let delivery_days = delivery_days(set, method, &product.content, variant)?;
             Some(StorefrontDelivery { name: method.name.clone(), delivery_days })
         });
+        let stored = product.content.variants.iter().find(|stored| stored.sku_id == variant.sku_id);
         StorefrontVariant {
             sku_id: Text(variant.sku_id),
             options: &variant.options,
@@ -220,6 +224,7 @@ impl CatalogueJson<'_> {
             flash_sale,
             presale,
             deliveries: deliveries.collect(),
+            fields: stored.map(|stored| rules.fields.public(FieldOwner::Variant, &stored.fields)).unwrap_or_default(),
         }
     }
 }

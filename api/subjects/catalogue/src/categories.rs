@@ -3,13 +3,14 @@
 use agora_actors::ReadView;
 use agora_api_base::{
     access::auth::Access,
-    documents::{self, DocumentView, FieldChanges},
-    endpoint::{Call, Endpoint},
+    documents::{self, DocumentView, FieldChanges, json_text, show_written},
+    endpoint::{Call, Endpoint, written_document},
     request::{
+        body::parse,
         check::Check,
         cursor::Cursor,
         fields::required,
-        headers::Reading,
+        headers::{Reading, if_match},
         inputs::{GivenId, GivenTime, Label, List, Markdown, Omittable},
         query::Query,
     },
@@ -21,18 +22,20 @@ use agora_api_base::{
     },
 };
 use agora_domain::{
-    Document, Uid,
+    Command, Document, Uid,
     catalogue::{Category, CategoryAction, CategoryStatus, DESCRIPTION_CHARS_MAX, SCHEDULE_MAX, ScheduledStatus},
     command::NAME_CHARS_MAX,
-    document::{DocumentBody, DocumentId, ListKey},
+    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
+    fields::{FieldValues, GivenValues},
     id::PrefixedId,
     people::Permission,
 };
+use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::product_bodies::PictureBody;
+use crate::{own_fields::check_category, product_bodies::PictureBody};
 
 type CategoryId = DocumentId<Category>;
 
@@ -42,7 +45,9 @@ const TREE: &str = "categories in tree order";
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        documents::create(PATH, "createCategory", NewCategory::into_body)
+        Endpoint::write(Method::POST, PATH, "createCategory", create)
+            .body::<NewCategory>()
+            .creates::<DocumentView<Category>>()
             .needs(Permission::CatalogWrite)
             .about("Creates a category, at the top or below another one."),
         documents::list::<Category>(PATH, "listCategories", selected)
@@ -66,7 +71,10 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::CatalogRead)
             .for_one_account()
             .about("Returns a category."),
-        documents::patch::<Category, _>(ONE, "changeCategory", CategoryPatch::into_changes)
+        Endpoint::write(Method::PATCH, ONE, "changeCategory", patch)
+            .versioned()
+            .body::<CategoryPatch>()
+            .returns::<DocumentView<Category>>()
             .needs(Permission::CatalogWrite)
             .about("Changes some fields of a category, if `If-Match` names its version."),
         documents::perform::<Category, _>(
@@ -105,6 +113,8 @@ struct NewCategory {
     #[serde(default)]
     description: Markdown<DESCRIPTION_CHARS_MAX>,
     picture: Option<PictureBody>,
+    /// The values of own fields, by their keys.
+    fields: Option<GivenValues>,
 }
 
 #[derive(Default, Deserialize, JsonSchema)]
@@ -117,6 +127,8 @@ struct CategoryPatch {
     schedule: Omittable<NewSchedule>,
     description: Omittable<Markdown<DESCRIPTION_CHARS_MAX>>,
     picture: Omittable<Option<PictureBody>>,
+    /// Values of own fields, by their keys. Those that are not named stay, and null removes one.
+    fields: Omittable<GivenValues>,
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -150,6 +162,7 @@ impl NewCategory {
             schedule: sorted(&mut check, self.schedule),
             description: check.value("/description", self.description),
             picture: check.value("/picture", self.picture),
+            fields: self.fields.unwrap_or_default().applied_to(FieldValues::new()),
         };
         Ok(check.done(Some(category))?)
     }
@@ -167,6 +180,7 @@ impl CategoryPatch {
         changes.set("schedule", self.schedule.0.map(|schedule| sorted(&mut check, schedule)));
         changes.read(&mut check, "description", self.description);
         changes.read(&mut check, "picture", self.picture);
+        changes.set("fields", self.fields.0.unwrap_or_default().patch());
         changes.done(check)
     }
 }
@@ -179,6 +193,31 @@ impl CategoryMove {
         let parent_id = check.value("/parent_id", self.parent_id);
         Ok(check.done(Some(CategoryAction::Move { parent_id }))?)
     }
+}
+
+async fn create(mut call: Call) -> ApiResult<Reply> {
+    let given: NewCategory = parse(&call.body().await?)?;
+    let values = given.fields.clone().unwrap_or_default();
+    let operation = DocumentOperation::Create(json_text(&given.into_body()?));
+    check_category(&call, None, &values).await?;
+
+    let request = DocumentRequest { kind: Category::KIND.number, id: None, if_version: None, operation };
+    let written = call.write(Command::Document(request)).await?;
+    let document = written_document(&written)?;
+    let location = format!("{PATH}/{}", CategoryId::from(document.id));
+    Ok(show_written::<Category>(&written, document, Success::Created)?.at(location))
+}
+
+async fn patch(mut call: Call) -> ApiResult<Reply> {
+    let id = documents::path_id::<Category>(&call)?;
+    let expected = if_match(&call.headers)?;
+    let given: CategoryPatch = parse(&call.body().await?)?;
+    let values = given.fields.0.clone().unwrap_or_default();
+    let operation = DocumentOperation::Patch(given.into_changes()?.into_json());
+    check_category(&call, Some(id.uid()), &values).await?;
+
+    let written = documents::change(&call, id, Some(&expected), operation).await?;
+    show_written::<Category>(&written, written_document(&written)?, Success::Ok)
 }
 
 /// Checks scheduled changes and sorts them by time.

@@ -3,9 +3,11 @@
 mod bulk_changes;
 mod bulk_form;
 mod categories;
+mod fields;
 mod jobs;
 mod manufacturers;
 mod markdown;
+mod own_fields;
 mod past;
 pub mod price_lists;
 pub mod prices;
@@ -35,6 +37,7 @@ const CHAPTER: Chapter = Chapter {
         ("skus", "SKUs", "What is priced, counted and ordered. An order names SKUs, not products."),
         ("categories", "Categories", "The tree in which products are listed."),
         ("manufacturers", "Manufacturers", "The names and addresses that the pages of products show."),
+        ("fields", "Own fields", "Further values of products, variants, categories, customers, orders and lines."),
         ("translations", "Translations", "Products and categories in the other languages of the storefront."),
         ("markdown", "Formatted text", "How the storefront shows a text in Markdown."),
         ("price-lists", "Price lists", "Prices for customer levels, quantities and periods."),
@@ -55,6 +58,7 @@ fn endpoints() -> Vec<Endpoint> {
         prices::endpoints(),
         categories::endpoints(),
         manufacturers::endpoints(),
+        fields::endpoints(),
         prior_prices::endpoints(),
         translations::endpoints(),
         markdown::endpoints(),

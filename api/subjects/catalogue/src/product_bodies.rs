@@ -22,6 +22,7 @@ use agora_domain::{
     },
     command::{CODE_CHARS_MAX, NAME_CHARS_MAX},
     document::DocumentId,
+    fields::GivenValues,
     id::PrefixedId,
     media::PictureHash,
     money::AMOUNT_MINOR_MAX,
@@ -73,6 +74,8 @@ pub struct ProductBody {
     withdrawal_exception: Omittable<Option<WithdrawalException>>,
     manufacturer_id: Omittable<Option<GivenId<DocumentId<Manufacturer>>>>,
     safety_warnings: Omittable<Option<FreeText<WARNINGS_CHARS_MAX>>>,
+    /// Values of own fields, by their keys. Those that are not named stay, and null removes one.
+    fields: Omittable<GivenValues>,
 }
 
 /// A variant with an existing SKU, which has an id, or a new one, which has a code and a price.
@@ -102,6 +105,8 @@ struct VariantBody {
     compare_at_kind: Omittable<Option<CompareAtKind>>,
     content: Omittable<Option<GivenMeasure>>,
     content_base: Omittable<Option<GivenMeasure>>,
+    /// Values of own fields, by their keys. Those that are not named stay, and null removes one.
+    fields: Omittable<GivenValues>,
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -256,6 +261,7 @@ impl ProductBody {
             description_format: self.description_format.0,
             status: self.status.0,
             hidden: self.hidden.0,
+            fields: self.fields.0.unwrap_or_default(),
             extra_delivery_days: self
                 .extra_delivery_days
                 .0
@@ -383,6 +389,7 @@ fn variants_of(
             compare_at_kind: variant.compare_at_kind.0,
             content,
             content_base,
+            fields: variant.fields.0.unwrap_or_default(),
         }));
     }
     requested

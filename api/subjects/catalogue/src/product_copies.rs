@@ -96,6 +96,7 @@ fn copy_of(rows: &ReadView, product: &Product) -> ApiResult<ProductFields> {
         let code = free_code(rows, &sku.terms.code, &mut codes)?;
         variants.push(RequestedVariant {
             barcode: None,
+            fields: (&variant.fields).into(),
             content: variant.content.clone().map(Some),
             content_base: variant.content_base.clone().map(Some),
             counts_stock: variant.counts_stock,

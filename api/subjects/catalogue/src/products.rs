@@ -30,6 +30,7 @@ use http::Method;
 use serde_json::Value;
 
 use crate::{
+    own_fields::check_product,
     product_bodies::{NewProduct, ProductPatch},
     product_view::ProductView,
 };
@@ -93,6 +94,7 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
     let NewProduct(body) = parse(&call.body().await?)?;
     let sales = body.sales(|| shop_zone(&call))?;
     let fields = ProductFields { sales, ..body.into_new()? };
+    check_product(&call, None, &fields).await?;
     check_opening_stock(&call, &fields).await?;
     let operation = DocumentOperation::Create(json_text(&fields));
     let request = DocumentRequest { kind: Product::KIND.number, id: None, if_version: None, operation };
@@ -107,6 +109,7 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
     let sales = body.sales(|| shop_zone(&call))?;
     let (fields, omitted) = body.into_changes(call.has_annotation())?;
     let fields = ProductFields { sales, ..fields };
+    check_product(&call, Some(id.uid()), &fields).await?;
     check_opening_stock(&call, &fields).await?;
     check_kept_format(&call, id, &expected, &fields).await?;
     // The fingerprint is the same in every release, and only a leader of this one knows `omitted`.

@@ -85,6 +85,7 @@ pub const LINKS: &[GraphLink] = &[
     root("storefrontProduct", "getStorefrontProduct"),
     root("storefrontProducts", "listStorefrontProducts"),
     root("storefrontVariants", "listStorefrontVariants"),
+    root("storefrontFields", "listStorefrontFields"),
     root("storefrontPage", "getStorefrontPage"),
     root("storefrontPages", "listStorefrontPages"),
     link("StorefrontTile", "product", "getStorefrontProduct", "slug", "slug"),

@@ -42,6 +42,7 @@ use agora_domain::{
     },
     command::CODE_CHARS_MAX,
     document::{AUDIT_LEVEL, DocumentId},
+    fields::{FieldValues, GivenValues},
     id::PrefixedId,
     people::Permission,
     quota::QuotaKey,
@@ -61,6 +62,7 @@ use crate::{
     accounts::read_kind,
     buyers::address_book::SavedAddressView,
     customer_actions::perform,
+    customer_fields,
     identities::unlink_if_unverified,
     inputs::{CustomerTags, TypedLabel, TypedPhone, check_phone, check_tags},
     session_steps::salted_hash,
@@ -131,6 +133,8 @@ struct CustomerPatch {
     note: Omittable<FreeText>,
     /// Replaces all exemptions. They apply to later orders, if the tax settings have a `policy`.
     tax_exemptions: Omittable<GivenExemptions>,
+    /// Values of own fields, by their keys. Those that are not named stay, and null removes one.
+    fields: Omittable<GivenValues>,
 }
 
 impl CustomerPatch {
@@ -144,6 +148,7 @@ impl CustomerPatch {
             && self.tags.0.is_none()
             && self.note.0.is_none()
             && self.tax_exemptions.0.is_none()
+            && self.fields.0.is_none()
     }
 }
 
@@ -242,6 +247,9 @@ struct CustomerPersonView {
     /// The places in which the customer pays no tax. Absent if there are none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     tax_exemptions: Vec<TaxExemption>,
+    /// The values of own fields, by their keys. Texts and dates are masked for the role `SUPPORT`.
+    #[serde(skip_serializing_if = "FieldValues::is_empty")]
+    fields: FieldValues,
 }
 
 impl CustomerView {
@@ -293,6 +301,7 @@ impl CustomerView {
             tags,
             note,
             tax_exemptions,
+            fields,
             ..
         }) = customer
         {
@@ -318,6 +327,7 @@ impl CustomerView {
                 tags,
                 note,
                 tax_exemptions,
+                fields: call.caller.shown_customer_fields(&rules.fields, fields),
             });
         }
         Ok(view)
@@ -392,6 +402,7 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
     }
 
     let rules = call.api.shop.rules()?;
+    let fields = given.fields.0.unwrap_or_default();
     let action = CustomerAction::Manage {
         level: check.value("/level", given.level).map(Option::unwrap_or_default),
         status: given.status.0,
@@ -402,8 +413,10 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
         name: check.value("/name", given.name),
         phone: given.phone.0.map(|phone| check_phone(&mut check, &rules, &phone)),
         tax_exemptions: check.value("/tax_exemptions", given.tax_exemptions),
+        fields: fields.clone(),
     };
     let action = check.done(Some(action))?;
+    customer_fields::check_change(&call, Some(id.0), &fields).await?;
     let written = perform(&call, id, &action, &action).await?;
     show_changed(&call, id, &written).await
 }

@@ -7,6 +7,7 @@ mod api_keys;
 mod buyers;
 mod customer_actions;
 mod customer_email;
+mod customer_fields;
 mod customer_notes;
 mod customers;
 mod first_owner;

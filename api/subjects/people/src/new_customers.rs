@@ -16,9 +16,10 @@ use agora_api_base::{
     shared::{buyers::check_buyer_email, postal_address::AddressBody},
 };
 use agora_domain::{
-    AccountId, Command,
+    AccountId, Command, Uid,
     buyers::{ADDRESSES_MAX, BuyerRequest, Customer, ImportedDetails, MovedCustomer, PasswordReset},
     document::DocumentBody,
+    fields::GivenValues,
     id::PrefixedId,
     people::Permission,
     time::Timestamp,
@@ -29,6 +30,7 @@ use serde::Deserialize;
 use serde_json::json;
 
 use crate::{
+    customer_fields,
     customers::{CustomerView, describe},
     inputs::{CustomerTags, TypedLabel, TypedPhone, check_length, check_phone, check_tags},
     session_steps::salted_hash,
@@ -57,6 +59,8 @@ struct CustomerToCreate {
     tags: Option<CustomerTags>,
     /// Without one, the customer cannot sign in yet.
     password: Option<GivenPassword>,
+    /// The values of own fields, by their keys.
+    fields: Option<GivenValues>,
 }
 
 /// Returns the customer and the password.
@@ -93,7 +97,9 @@ pub fn with_account_id(mut problem: Box<Problem>) -> Box<Problem> {
 
 async fn create(mut call: Call) -> ApiResult<Reply> {
     let given = parse::<CustomerToCreate>(&call.body().await?)?;
+    let fields = given.fields.clone().unwrap_or_default();
     let (customer, password) = read(&call, given)?;
+    customer_fields::check_change(&call, None, &fields).await?;
     let password_hash = match password {
         Some(password) => Some(salted_hash(&call, password).await?),
         None => None,
@@ -105,12 +111,20 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
     let (by, at) = (call.principal().public_name(), Timestamp::clamped(call.api.shop.wall_ms()));
     let by_staff = matches!(call.principal(), Principal::Staff(_)).then_some(PasswordReset { by, at });
     // The fingerprint lacks the time, which a retry would change.
-    let written = call.write_under(call.key(&command(None))?, command(by_staff)).await.map_err(with_account_id)?;
+    let mut key = call.key(&command(None))?;
+    if !fields.is_empty() {
+        key.fingerprint ^= Uid::hash_of(json!(fields).to_string().as_bytes()).0;
+    }
+    let written = call.write_under(key, command(by_staff)).await.map_err(with_account_id)?;
     let id = AccountId(written_document(&written)?.id);
-    let shown =
-        async { describe(&call, &identity::read(&call.api, Consistency::Local, Some(written.index)).await?, id).await };
+    let shown = async {
+        let index = customer_fields::add_to_created(&call, &written, &fields).await?;
+        let (body, _) = describe(&call, &identity::read(&call.api, Consistency::Local, Some(index)).await?, id).await?;
+        Ok::<_, Box<Problem>>((body, index))
+    };
     // The customer was created, so an error must not claim otherwise.
-    let (body, _) = shown.await.map_err(|problem| Box::new(Problem { applied: WasApplied::Unknown, ..*problem }))?;
+    let (body, index) =
+        shown.await.map_err(|problem| Box::new(Problem { applied: WasApplied::Unknown, ..*problem }))?;
     let reply = Reply::json(Success::Created, &body).at(format!("/api/v2/customers/{id}"));
-    Ok(reply.written(written.index, written.replayed))
+    Ok(reply.written(index, written.replayed))
 }

@@ -22,6 +22,7 @@ use agora_domain::{
     Document, Money, Sku, SkuId, Uid,
     catalogue::{Category, CategoryStatus, Manufacturer, PriceList, Product, ProductStatus, sku_name},
     document::{DocumentId, ListKey},
+    fields::FieldOwner,
     id::PrefixedId,
     markdown::{move_pictures, picture_at},
     people::Permission,
@@ -31,6 +32,7 @@ use agora_files::{
     ImportedCategory, ImportedPolicy, ImportedProduct, ImportedSafety, ImportedVariant, PriceTag, Visibility,
     category_levels, category_path,
     export::{PriceFile, PriceRow, ProductFile, ProductLayout, StockFile, StockRow, plain_fields_of},
+    field_cells,
 };
 use agora_tables::TableFormat;
 
@@ -55,7 +57,8 @@ pub async fn products(call: Call) -> ApiResult<Reply> {
     let has_stock = call.may(Permission::StockRead);
     let address = shop_address(&call.headers).unwrap_or_default();
     download(&call, rows, "products", format, move |rows, output| {
-        let mut file = ProductFile::begin(output, format, layout)?;
+        let keys = rows.own_fields().map_err(io::Error::other)?.keys(&FieldOwner::CATALOGUE);
+        let mut file = ProductFile::with_fields(output, format, layout, keys)?;
         let mut shop = ExportedShop { rows, categories: BTreeMap::new(), has_stock, address };
         for id in rows.document_ids::<Product>(ListKey::ALL, None, false) {
             let document = rows.document(id.map_err(io::Error::other)?).map_err(io::Error::other)?;
@@ -115,7 +118,11 @@ impl ExportedShop<'_> {
             let id = id.map_err(io::Error::other)?;
             let Some(category) = rows.content::<Category>(id.uid()).map_err(io::Error::other)? else { continue };
             let (is_hidden, schedule) = (category.status == CategoryStatus::Hidden, category.schedule);
-            all.push((id, ImportedCategory { path: self.category(id)?.0, is_hidden, schedule }));
+            let field_cells = field_cells(&category.fields);
+            all.push((
+                id,
+                ImportedCategory { place: (0, 0), path: self.category(id)?.0, is_hidden, schedule, field_cells },
+            ));
         }
         all.sort_by_cached_key(|(_, category)| category_levels(&category.path).len());
         Ok(all)
@@ -197,6 +204,7 @@ impl ExportedShop<'_> {
                 picture: variant.picture.as_deref().map(|hash| self.picture(hash)),
                 compare_at: variant.compare_at_minor.map(|minor| PriceTag(Money::new(minor, sku.terms.price.currency))),
                 compare_at_kind: variant.compare_at_kind.map(|kind| kind.as_str().to_owned()),
+                field_cells: field_cells(&variant.fields),
                 content: variant.content,
                 content_base: variant.content_base,
                 options: variant.options,
@@ -220,6 +228,7 @@ impl ExportedShop<'_> {
         Ok(ImportedProduct {
             plain_fields: plain_fields_of(&product, maker.as_ref()),
             external_id: DocumentId::<Product>::from(document.id).to_string(),
+            field_cells: field_cells(&product.fields),
             slug: Some(product.slug),
             title: product.title,
             description: product.description,

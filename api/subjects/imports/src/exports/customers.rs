@@ -13,8 +13,8 @@ use agora_api_base::{
     },
     shared::settings::settings_in,
 };
-use agora_domain::{Account, AccountKind, Currency, Money, address::Address, buyers::Customer};
-use agora_files::join_list;
+use agora_domain::{Account, AccountKind, Currency, Money, address::Address, buyers::Customer, fields::FieldOwner};
+use agora_files::{field_cell, join_list};
 use agora_tables::{TableColumn, TableWriter, address_cells};
 use agora_views::ShopTables;
 use serde_json::json;
@@ -73,7 +73,8 @@ pub async fn export(call: Call) -> ApiResult<Reply> {
     call.tables(rows.index(), |_| ()).await?;
     let (api, caller, rules) = (call.api.clone(), call.caller, call.api.shop.rules()?);
     download(&call, rows, "customers", format, move |rows, output| {
-        let mut file = TableWriter::begin(output, format, "Customers", COLUMNS)?;
+        let keys = rules.fields.keys(&[FieldOwner::Customer]);
+        let mut file = TableWriter::with_fields(output, format, "Customers", COLUMNS, &keys)?;
         let mut after = None;
         loop {
             let page = rows.accounts(after, PAGE).map_err(io::Error::other)?;
@@ -117,6 +118,8 @@ pub async fn export(call: Call) -> ApiResult<Reply> {
                     if further.is_empty() { String::new() } else { json!(further).to_string() },
                     other_wallets(account, currency),
                 ]);
+                let fields = caller.shown_customer_fields(&rules.fields, customer.fields);
+                cells.extend(keys.iter().map(|key| field_cell(fields.get(key))));
                 file.row(&cells)?;
             }
             after = page.items.last().map(|account| account.id);

@@ -9,9 +9,10 @@ use agora_domain::{
     catalogue::{Category, CategoryStatus},
     command::NAME_CHARS_MAX,
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
+    fields::{FieldOwner, FieldValues},
     id::PrefixedId,
 };
-use agora_files::{Catalogue, ImportedCategory, ImportedProduct, category_levels};
+use agora_files::{Catalogue, ImportedCategory, ImportedProduct, category_levels, values_in_cells};
 
 use super::{
     parts::step_key,
@@ -43,6 +44,7 @@ impl Categories {
             }
         });
 
+        let rules = writer.api.shop.rules()?;
         let categories = &catalogue.categories;
         let own_rows: HashMap<Vec<String>, &ImportedCategory> =
             categories.iter().map(|category| (category_levels(&category.path), category)).collect();
@@ -68,9 +70,12 @@ impl Categories {
                     None => {
                         let row = own_rows.get(&names);
                         let is_hidden = row.map_or_else(|| hidden.contains(&names), |row| row.is_hidden);
+                        let values =
+                            row.map(|row| values_in_cells(&rules.fields, FieldOwner::Category, &row.field_cells));
                         let category = Category {
                             status: if is_hidden { CategoryStatus::Hidden } else { CategoryStatus::Active },
                             schedule: row.map(|row| row.schedule.clone()).unwrap_or_default(),
+                            fields: values.unwrap_or_default().applied_to(FieldValues::new()),
                             ..Category::new(name.clone(), parent)
                         };
                         let Some(id) = create(writer, [number, level], &category).await? else { break };

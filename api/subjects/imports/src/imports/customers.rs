@@ -6,8 +6,9 @@ use agora_domain::{
     Command,
     buyers::{BuyerRequest, Customer, CustomerAction, CustomerOrigin, CustomerStatus, ImportedDetails, MovedCustomer},
     document::{DocumentBody, DocumentOperation, DocumentRequest},
+    fields::{FieldOwner, GivenValues},
 };
-use agora_files::{ImportedCustomer, RowIssue};
+use agora_files::{ImportedCustomer, RowIssue, values_in_cells};
 
 use super::{
     addresses::address,
@@ -85,7 +86,23 @@ pub fn only_reset(customer: &Customer) -> Option<RowIssue> {
 /// 500 when the rows cannot be read.
 pub fn plan(view: &ReadView, given: &ImportedCustomer, rules: &ShopRules) -> ApiResult<RowPlan> {
     let moved = moved(given, rules);
-    plan_given(view, find(view, &moved)?, given, moved, rules)
+    let (plan, warnings) = plan_given(view, find(view, &moved)?, given, moved, rules)?;
+    let is_complete = matches!(plan, Ok(StepPlan::Nothing));
+    Ok((if is_complete { Ok(plan_fields(view, given, rules)?) } else { plan }, warnings))
+}
+
+/// Fills the empty own fields of a customer.
+///
+/// # Errors
+/// 500 when the rows cannot be read.
+pub fn plan_fields(view: &ReadView, given: &ImportedCustomer, rules: &ShopRules) -> ApiResult<StepPlan> {
+    let mut values = values_in_cells(&rules.fields, FieldOwner::Customer, &given.field_cells);
+    let customer = if values.is_empty() { None } else { find(view, &moved(given, rules))? };
+    let Some(customer) = customer.filter(Customer::is_known_to_shop) else { return Ok(StepPlan::Nothing) };
+
+    values.0.retain(|key, _| !customer.fields.contains_key(key));
+    let is_unchanged = values.applied_to(customer.fields.clone()) == customer.fields;
+    Ok(if is_unchanged { StepPlan::Nothing } else { perform(&customer, &managing(None, values)) })
 }
 
 /// Disables a customer whom the import has just created.
@@ -93,18 +110,23 @@ pub fn plan(view: &ReadView, given: &ImportedCustomer, rules: &ShopRules) -> Api
 /// # Errors
 /// 500 when the rows cannot be read.
 pub fn plan_disabling(view: &ReadView, given: &ImportedCustomer, rules: &ShopRules) -> ApiResult<StepPlan> {
-    let action = CustomerAction::Manage {
+    let action = managing(Some(CustomerStatus::Disabled), GivenValues::default());
+    Ok(find(view, &moved(given, rules))?.map_or(StepPlan::Nothing, |customer| perform(&customer, &action)))
+}
+
+fn managing(status: Option<CustomerStatus>, fields: GivenValues) -> CustomerAction {
+    CustomerAction::Manage {
+        fields,
         tax_exemptions: None,
         level: None,
-        status: Some(CustomerStatus::Disabled),
+        status,
         accepts_marketing: None,
         accepts_sms_marketing: None,
         tags: None,
         note: None,
         name: None,
         phone: None,
-    };
-    Ok(find(view, &moved(given, rules))?.map_or(StepPlan::Nothing, |customer| perform(&customer, &action)))
+    }
 }
 
 fn perform(customer: &Customer, action: &CustomerAction) -> StepPlan {

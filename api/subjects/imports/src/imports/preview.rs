@@ -125,6 +125,7 @@ pub async fn preview(mut call: Call) -> ApiResult<Reply> {
     let read = file.read(&call.api, answers, move |packed, file| -> ApiResult<Contents> {
         let (mut file, _) = tables::complete(&shop, packed, file, given, update_prices)?;
         access::check_may_write(caller, file.kind)?;
+        file.catalogue.check_own_fields(&mut file.problems, &rules.fields);
         if access::has_records(file.kind) {
             return Ok(Contents::Records(Box::new(file)));
         }

@@ -1,5 +1,6 @@
 //! Products: new ones are created. Those that the shop has already stay as they are; they only get
-//! new variants, and new prices, compare-at prices and contents if the import changes prices.
+//! new variants, and new prices, compare-at prices and contents if the import changes prices. Their empty
+//! own fields are filled, and an import that changes prices also replaces the other values.
 
 use std::collections::HashMap;
 
@@ -14,9 +15,12 @@ use agora_domain::{
     AUDIT_LEVEL, Command, Sku, SkuId, Uid,
     catalogue::{Product, ProductFields, RequestedSku, RequestedVariant, slug_of},
     document::{DocumentBody, DocumentOperation, DocumentRequest, TERMS_LEVEL},
+    fields::{FieldOwner, FieldValues, GivenValues, OwnFields},
     markdown::to_plain,
 };
-use agora_files::{CODE_OPTION, Catalogue, ImportedPrice, ImportedProduct, ImportedVariant, ReadFile, RowIssue};
+use agora_files::{
+    CODE_OPTION, Catalogue, ImportedPrice, ImportedProduct, ImportedVariant, ReadFile, RowIssue, values_in_cells,
+};
 
 use super::{
     categories::Categories,
@@ -29,7 +33,16 @@ use super::{
 ///
 /// # Errors
 /// The first value that no product can have.
-fn fields(product: &ImportedProduct, categories: &Categories) -> Result<ProductFields, Box<RowIssue>> {
+fn fields(product: &ImportedProduct, categories: &Categories, own: &OwnFields) -> Result<ProductFields, Box<RowIssue>> {
+    let mut fields = built_in_fields(product, categories)?;
+    fields.fields = values_in_cells(own, FieldOwner::Product, &product.field_cells);
+    for (variant, given) in fields.variants.iter_mut().flatten().zip(&product.variants) {
+        variant.fields = values_in_cells(own, FieldOwner::Variant, &given.field_cells);
+    }
+    Ok(fields)
+}
+
+fn built_in_fields(product: &ImportedProduct, categories: &Categories) -> Result<ProductFields, Box<RowIssue>> {
     let body = product.request_body(&categories.of(product)).to_string();
     let fields = parse::<ProductBody>(body.as_bytes()).and_then(ProductBody::into_new);
     fields.map_err(|problem| {
@@ -55,7 +68,7 @@ pub fn check_tax_classes(file: &mut ReadFile, rules: &ShopRules) {
 /// Adds to a preview the problems that its products would have in the import.
 pub fn rehearse(file: &mut ReadFile, rules: &ShopRules) {
     let categories = Categories::default();
-    file.catalogue.check_products(&mut file.problems, |product| match fields(product, &categories) {
+    file.catalogue.check_products(&mut file.problems, |product| match fields(product, &categories, &rules.fields) {
         Ok(fields) => {
             let (stored, _) = fields.apply(None, || SkuId(Uid(0)));
             stored.check_size(AUDIT_LEVEL).err().map(|refusal| refusal.detail)
@@ -109,7 +122,8 @@ pub async fn write(
     (categories, locations): (&Categories, &ShopLocations),
     changes_prices: bool,
 ) -> Result<(Result<Done, RowIssue>, Vec<RowIssue>), StoppedImport> {
-    let done = match fields(product, categories) {
+    let rules = writer.api.shop.rules()?;
+    let done = match fields(product, categories, &rules.fields) {
         Ok(mut fields) => {
             // Nodes of release 0.8 import such a file without these values.
             if writer.api.shop.cluster().journal().feature_level() < TERMS_LEVEL {
@@ -208,7 +222,7 @@ fn plan(view: &ReadView, fields: &ProductFields, changes_prices: bool) -> ApiRes
         }
         _ => false,
     };
-    if owner.is_some() && variants.iter().all(is_unchanged) {
+    if owner.is_some() && variants.iter().all(is_unchanged) && !fields.has_own_fields() {
         return Ok(Ok(StepPlan::Nothing));
     }
 
@@ -252,10 +266,18 @@ fn plan(view: &ReadView, fields: &ProductFields, changes_prices: bool) -> ApiRes
         ..RequestedVariant::of(RequestedSku::Existing { id: own.sku_id, price: prices.get(&own.sku_id).copied() })
     });
     let mut requested = Vec::from_iter(own);
-    for variant in variants.iter().filter(|_| changes_prices) {
+    let new_values = |given: &GivenValues, stored: &FieldValues| {
+        let mut given = given.clone();
+        given.0.retain(|key, _| changes_prices || !stored.contains_key(key));
+        given
+    };
+    for variant in variants {
         let sku = sku_of(&known, variant).map(|sku| sku.id);
         if let Some(at) = before.variants.iter().position(|own| Some(own.sku_id) == sku) {
-            copy_comparisons(variant, &mut requested[at]);
+            requested[at].fields = new_values(&variant.fields, &before.variants[at].fields);
+            if changes_prices {
+                copy_comparisons(variant, &mut requested[at]);
+            }
         }
     }
     requested.extend(new);
@@ -263,6 +285,7 @@ fn plan(view: &ReadView, fields: &ProductFields, changes_prices: bool) -> ApiRes
     let change = ProductFields {
         options: fields.options.clone().filter(|_| gets_codes),
         variants: Some(requested),
+        fields: new_values(&fields.fields, &before.fields),
         ..ProductFields::default()
     };
     if prices.is_empty() && change.clone().apply(Some(&before), || SkuId(Uid(0))).0 == before {

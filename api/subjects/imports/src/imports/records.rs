@@ -93,6 +93,11 @@ impl Records {
             let plan = |view: &ReadView| customers::plan_disabling(view, customer, &self.rules).map(Ok);
             done = writer.write("status", at as u64, plan).await?.and(done);
         }
+        let with_fields = file.catalogue.customers.get(at).filter(|customer| !customer.field_cells.is_empty());
+        if let Some(customer) = with_fields.filter(|_| done.is_ok()) {
+            let plan = |view: &ReadView| customers::plan_fields(view, customer, &self.rules).map(Ok);
+            done = writer.write("fields", at as u64, plan).await?.and(done);
+        }
         let warnings = warnings.into_inner().map_or_else(|| self.replayed_warnings(writer, file, at), Ok)?;
         Ok((done.map_err(place), warnings.into_iter().map(place).collect()))
     }

@@ -160,6 +160,7 @@ async fn load(api: &ApiState, import: &Import) -> Result<ReadFile, StoppedImport
         Ok(mut file) => {
             let rules = api.shop.rules()?;
             block_in_place(|| products::check_tax_classes(&mut file, &rules));
+            block_in_place(|| file.catalogue.check_own_fields(&mut file.problems, &rules.fields));
             Ok(file)
         }
         Err(problem) if problem.code == Code::Internal => Err(problem.into()),

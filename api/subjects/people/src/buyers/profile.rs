@@ -17,6 +17,7 @@ use agora_domain::{
     agents::Agent,
     buyers::{Customer, CustomerLevel},
     document::{DocumentId, DocumentOperation},
+    fields::{FieldOwner, FieldValues, GivenValues},
     quota::QuotaKey,
     shop::ShopLanguage,
 };
@@ -25,6 +26,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
+    customer_fields,
     inputs::{TypedLabel, TypedPhone, check_phone},
     wallets::{WalletView, wallets},
 };
@@ -52,6 +54,8 @@ struct ProfilePatch {
     language: Omittable<ShopLanguage>,
     accepts_marketing: Omittable<bool>,
     accepts_sms_marketing: Omittable<bool>,
+    /// Values of own fields, by their keys. Those that are not named stay, and null removes one.
+    fields: Omittable<GivenValues>,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -96,6 +100,9 @@ pub struct ProfileView {
     next_level: Option<CustomerLevel>,
     /// One for each currency.
     wallets: Vec<WalletView>,
+    /// The values of the own fields that buyers see, by their keys.
+    #[serde(skip_serializing_if = "FieldValues::is_empty")]
+    fields: FieldValues,
 }
 
 impl ProfileView {
@@ -108,6 +115,7 @@ impl ProfileView {
         Ok(Self {
             id: Text(account.id),
             wallets: wallets(&account),
+            fields: rules.fields.public(FieldOwner::Customer, &customer.fields),
             email: customer.email.unwrap_or_default(),
             email_verified: customer.email_verified,
             new_email: customer.new_email,
@@ -152,7 +160,10 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
     changes.set("language", given.language.0);
     changes.set("accepts_marketing", given.accepts_marketing.0);
     changes.set("accepts_sms_marketing", given.accepts_sms_marketing.0);
+    let fields = given.fields.0.unwrap_or_default();
+    changes.set("fields", fields.patch());
     let operation = DocumentOperation::Patch(changes.done(check)?.into_json());
+    customer_fields::check_change(&call, Some(call.caller.person()?), &fields).await?;
     let view = call.api.shop.read_local()?;
     let written = change::<Customer>(&call, call.caller.person()?.into(), None, operation).await?;
     let body = ProfileView::new(&call, &view, written_document(&written)?.read()?)?;

@@ -26,6 +26,7 @@ use agora_domain::{
     AccountId, Command, Uid,
     agents::TeamRequest,
     buyers::{BuyerRequest, Customer, CustomerAction, Registration},
+    fields::GivenValues,
     id::PrefixedId,
     typed::with_ascii_domain,
 };
@@ -35,6 +36,7 @@ use serde::{Deserialize, Serialize};
 
 use super::profile::ProfileView;
 use crate::{
+    customer_fields,
     inputs::{TypedLabel, TypedPhone, check_phone},
     mails::{Mails, action_on, busy_account},
     passwords::Passwords,
@@ -98,6 +100,8 @@ struct NewCustomer {
     phone: Option<TypedPhone>,
     /// Binds the customer to the active agent with this code.
     invite_code: Option<String>,
+    /// The values of the own fields that customers enter, by their keys.
+    fields: Option<GivenValues>,
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -148,6 +152,7 @@ async fn register(mut call: Call) -> ApiResult<Reply> {
     let name = check.read("/name", given.name);
     let rules = call.api.shop.rules()?;
     let phone = check_phone(&mut check, &rules, &given.phone.unwrap_or_default());
+    let fields = customer_fields::check_new(&rules.fields, &mut check, &given.fields.unwrap_or_default());
     let ((email, password), name) = check.done(email.zip(password).zip(name))?;
     let referrer = match given.invite_code.filter(|code| !code.trim().is_empty()) {
         Some(code) => Some(call.check_invite_code(&code).await?.uid()),
@@ -181,6 +186,7 @@ async fn register(mut call: Call) -> ApiResult<Reply> {
         mails.send_later(mails.limited_by_mailbox(&view, mail)?);
     }
     drop(view);
+    let customer = customer_fields::add_to_new(&mut call, customer, fields).await?;
     begin(&mut call, document.id, customer, Success::Created).await
 }
 

@@ -26,6 +26,7 @@ use agora_domain::{
     annotation::AnnotatedKind,
     buyers::{Cart, Customer, CustomerIdentity, CustomerSession, ExceptionConsent, PastOrder, PastOrderList, VatCheck},
     document::{DocumentBody, ListKey},
+    fields::{FieldOwner, OwnField},
     fulfilment::Shipment,
     id::PrefixedId,
     invoices::{Invoice, OrderBilling},
@@ -136,11 +137,16 @@ impl ExportReader<'_> {
         let past = past.map(|id| self.document(id?, PAST_ORDER)).collect::<ApiResult<Value>>()?;
         // Staff need another permission for the codes.
         let coupon = format!("batch promotion status ends_at order_no {}", if self.is_for_staff { "" } else { "code" });
+        // Unlike the profile, the file has the values of archived fields.
+        let defined = view.own_fields()?;
+        let mut fields = customer.fields.clone();
+        fields.retain(|key, _| defined.find(FieldOwner::Customer, key).is_some_and(OwnField::is_public));
         let mut shown = json!({
             "id": id.to_string(),
             "name": view.customer_name(id)?,
             "profile": self.document(id.0, PROFILE)?,
             "wallets": wallets,
+            "fields": fields,
             "past_orders": past,
             "coupons": self.list::<Coupon>(Coupon::of_customer(id), &coupon)?,
             "identities": self.list::<CustomerIdentity>(CustomerIdentity::of_customer(id), "kind app_id subject")?,
@@ -168,6 +174,7 @@ impl ExportReader<'_> {
             shown["internal"] = json!({
                 "tags": customer.tags,
                 "note": customer.note,
+                "fields": customer.fields,
                 "notes": self.list::<CustomerNote>(CustomerNote::of_customer(id), "text")?,
                 "annotation": self.document(AnnotatedKind::Customer.annotation_id(id.0), "external_id metadata")?,
             });
