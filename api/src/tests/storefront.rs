@@ -1,6 +1,7 @@
 //! The pages for buyers: content, languages, addresses, and texts of users that stay text.
 
 mod filters;
+mod own_fields;
 
 use http::Method;
 use serde_json::{Value, json};

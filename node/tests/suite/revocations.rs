@@ -140,7 +140,9 @@ fn a_restore_keeps_prior_prices_and_the_right_under_which_an_order_was_placed() 
     let money = |minor: i64| json!({"amount": minor, "currency": "CNY"});
     let duties = json!({"prior_price_days": 30, "withdrawal": {"days": 14, "return_days": 14}});
     shop.call("PUT", "/config/consumer-rules", &duties);
-    let variant = json!({"code": "LAMP", "price": money(6_999), "on_hand": 9});
+    let watts = json!({"on": "variant", "key": "watts", "type": "integer", "label": "Watts", "access": "PUBLIC"});
+    shop.call("POST", "/fields", &watts);
+    let variant = json!({"code": "LAMP", "price": money(6_999), "on_hand": 9, "fields": {"watts": 40}});
     let lamp = shop.call("POST", "/products", &json!({"title": "Lamp", "status": "ACTIVE", "variants": [variant]}));
     let sku = &lamp["variants"][0]["sku_id"];
     let lamp = format!("/products/{}", text(&lamp, "id"));
@@ -165,6 +167,7 @@ fn a_restore_keeps_prior_prices_and_the_right_under_which_an_order_was_placed() 
     shop.restore(&format!("--to {}", last["log_index"]));
     let _node = shop.start();
     reduce(&format!("{lamp}?"), 4_000, 5_000);
+    assert_eq!(shop.get("/storefront/products/lamp")["variants"][0]["fields"]["watts"], 40);
 
     let order = format!("/orders/{}", text(&order, "order_no"));
     assert_eq!(shop.get(&format!("{order}/returnable"))["withdrawal"]["needs_confirmation"], true);

@@ -129,3 +129,25 @@ async fn the_export_has_invoices_coupons_and_the_bytes_of_photos() {
     let of_staff = ada.send("shop GET /customers/{account}/export - => 200 /accounts/0/coupons/0/batch=NEW").await;
     assert!(!of_staff.contains(&ada.values["coupon"]));
 }
+
+/// Report: vendurehq/vendure#3049 (buyers could read private fields).
+#[tokio::test(flavor = "multi_thread")]
+async fn own_fields_are_exported_by_their_access_and_all_erased() {
+    let bench = Bench::without_jobs().await;
+    let mut ada = customer(&bench, &[]).await;
+    for request in [
+        r#"shop POST /fields {"on":"customer","key":"pet","type":"text","label":"Pet","access":"BUYER"} => 201"#,
+        r#"shop POST /fields {"on":"customer","key":"risk","type":"text","label":"Risk"} => 201"#,
+        r#"me PATCH /me/profile {"fields":{"pet":"cat of {m}"}} => 200"#,
+        r#"shop PATCH /customers/{account} {"fields":{"risk":"debts of {m}"}} => 200"#,
+    ] {
+        ada.send(request).await;
+    }
+
+    let own = ada.send("me GET /me/export - => 200").await;
+    assert!(own.contains("cat of") && !own.contains("debts of"), "{own}");
+    assert!(ada.send("shop GET /customers/{account}/export - => 200").await.contains("debts of"));
+
+    erase_own(&mut ada).await;
+    assert_eq!(ada.rows(), NONE);
+}
