@@ -10,6 +10,7 @@ const MODULES: &[&str] = &[
     "storefront/buying",
     "console/components/basic.js",
     "console/components/fields.js",
+    "console/components/own-field.js",
     "console/components/qr-code.js",
     "console/components/timeline.js",
     "console/components/toast.js",

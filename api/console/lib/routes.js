@@ -139,6 +139,7 @@ export const pages = [
   ['/settings/trade', () => import('../pages/settings/trade.js')],
   ['/settings/sign-in', () => import('../pages/settings/sign-in.js')],
   ['/settings/staff-sign-in', () => import('../pages/settings/staff-sign-in.js')],
+  ['/settings/fields', () => import('../pages/settings/fields.js')],
   ['/settings/levels', () => import('../pages/settings/levels.js')],
   ['/settings/privacy', () => import('../pages/settings/privacy.js')],
   ['/settings/root-files', () => import('../pages/settings/root-files.js')],

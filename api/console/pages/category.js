@@ -9,6 +9,7 @@ import { Badge, Icon } from '../components/basic.js';
 import { useEditor } from '../components/edit.js';
 import { Text } from '../components/fields.js';
 import { MarkdownField } from '../components/markdown.js';
+import { OwnFieldsCard } from '../components/own-fields.js';
 import { Card, Page, UnloadedPage } from '../components/page.js';
 import { PictureField } from '../components/picture-field.js';
 import { TranslationsCard } from '../components/translations.js';
@@ -81,6 +82,7 @@ export default function Category({ id }) {
               ${values.picture && html`<${Text} ...${field('picture/alt', t('What it shows'))} />`}
             </div>
           <//>
+          <${OwnFieldsCard} on="category" field=${field} />
           <${TranslationsCard} kind="category" of=${category} />
         </div>
       </fieldset>

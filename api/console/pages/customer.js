@@ -23,6 +23,7 @@ import { orderColumns } from './customer/orders.js';
 import { PersonalData } from './customer/personal-data.js';
 import { Coupons, Identities, Manage, Profile } from './customer/profile.js';
 import { Related } from './customer/related.js';
+import { CustomerFields } from './customer/own-fields.js';
 import { TaxExemptions } from './customer/tax-exemptions.js';
 import { MessagesCard } from './notifications/card.js';
 
@@ -131,6 +132,7 @@ export default function CustomerPage({ id }) {
           ${customer.related_ids && html`<${Related} ids=${customer.related_ids} />`}
           ${!customer.erased_at && html`<${Addresses} customer=${customer} />`}
           ${customer.registration === 'REGISTERED' && html`<${Identities} customer=${customer} />`}
+          ${!customer.erased_at && html`<${CustomerFields} customer=${customer} />`}
           ${!customer.erased_at && html`<${TaxExemptions} customer=${customer} />`}
           <${AgentCard} customer=${customer} />
           <${Annotation} of=${customer} />

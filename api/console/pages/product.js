@@ -14,6 +14,7 @@ import { withInputs } from '../components/declared.js';
 import { FormDialog } from '../components/dialog-form.js';
 import { tidy, useEditor } from '../components/edit.js';
 import { Text } from '../components/fields.js';
+import { OwnFieldsCard } from '../components/own-fields.js';
 import { Card, Page, UnloadedCard } from '../components/page.js';
 import { Pictures } from '../components/pictures.js';
 import { TranslationsCard } from '../components/translations.js';
@@ -170,6 +171,7 @@ function Edit({ product, stock }) {
           <//>
           <${Pictures} of=${values.media} fault=${fault('/media')} onInput=${setMedia} />
           <${Variants} editor=${editor} skus=${skus} paid=${product.sale_prices} />
+          <${OwnFieldsCard} on="product" field=${editor.field} />
           <${BuyerInformation} editor=${editor} />
         </fieldset>
         <aside class="stack">

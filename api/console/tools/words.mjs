@@ -76,7 +76,7 @@ const needed = {
   ],
   reference: keysOf(sourcesIn('../reference/page')),
   storefront: [
-    ...keysOf([...sourcesIn('../storefront/buying'), 'lib/fulfilment.js']),
+    ...keysOf([...sourcesIn('../storefront/buying'), 'lib/fulfilment.js', 'components/own-field.js']),
     ...OF_COMPONENTS,
     ...matchesIn(rustIn('storefront/src'), /\.(?:say|fill)\(\s*"([^"]*)"/g),
     ...matchesIn(sourcesIn('pages/shop/look'), /firstText\(look.shop, '([^']*)'/g),

@@ -30,6 +30,15 @@ export async function catalogue(tour, picture) {
   await tour.call('changeManufacturer', { electronic_address: 'safety@example.com' });
   await tour.call('getManufacturer');
   await tour.call('deleteManufacturer');
+  await tour.create('createField', 'own_field_id', {
+    on: 'product',
+    key: 'altitude_m',
+    type: 'integer',
+    label: 'Altitude',
+    access: 'PUBLIC',
+  });
+  await tour.call('changeField', { label: 'Altitude in metres', min: 0 });
+  await tour.call('getField');
   await tour.create('createCategory', 'category_id', { name: 'Spring harvest' });
   await tour.call('changeCategory', { name: 'Spring teas' });
   await tour.call('moveCategory', { parent_id: parent.id });

@@ -10,6 +10,7 @@ import { html, useEffect, useState } from '../../console/lib/ui.js';
 import { AddressBook } from './address-book.js';
 import { begin, customer, get, resume, send } from './api.js';
 import { cart, changeCart, loadCart } from './cart.js';
+import { useCustomerFields } from './customer-fields.js';
 import { EmailChange, Unverified } from './email-address.js';
 import { useForm } from './form.js';
 import { Identities } from './identities.js';
@@ -112,6 +113,7 @@ function Coupons() {
 
 function Profile() {
   const details = useForm({ name: customer.value.name, phone: customer.value.phone });
+  const { fields, inputs } = useCustomerFields(true, details.problem, customer.value.fields);
   // Only a consent that was clicked is sent, so that an unknown one stays unknown.
   const [consents, setConsents] = useState(/** @type {Record<string, boolean>} */ ({}));
   /** @param {'accepts_marketing' | 'accepts_sms_marketing'} name */
@@ -125,7 +127,7 @@ function Profile() {
   const save = async () => {
     setDone('');
     const { name, phone } = details.values;
-    customer.value = await send('PATCH', '/me/profile', { name: name.trim(), phone: phone.trim(), ...consents });
+    customer.value = await send('PATCH', '/me/profile', { name: name.trim(), phone: phone.trim(), fields, ...consents });
     setConsents({});
     setDone('details');
   };
@@ -141,6 +143,7 @@ function Profile() {
     <form class="stack narrow" ...${details.submits(save)}>
       <${Text} label=${t('Name')} autocomplete="name" required ...${details.field('name')} />
       <${Text} label=${t('Phone')} type="tel" autocomplete="tel" ...${details.field('phone')} />
+      ${inputs}
       ${email && html`<${Check} label=${t('Send me offers by e-mail')} ...${consent('accepts_marketing')} />`}
       <${Check} label=${t('Send me offers by SMS')} ...${consent('accepts_sms_marketing')} />
       <${Failure} of=${details.problem} />

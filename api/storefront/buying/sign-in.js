@@ -6,6 +6,7 @@ import { shortNumber } from '../../console/lib/orders.js';
 import { html, useEffect, useState } from '../../console/lib/ui.js';
 import { begin, ignore, send } from './api.js';
 import { loadCart } from './cart.js';
+import { useCustomerFields } from './customer-fields.js';
 import { useForm } from './form.js';
 import { SmsForm, WechatButton, signInWays } from './identities.js';
 import { InvitedBy, inviteCode } from './invitation.js';
@@ -39,9 +40,10 @@ export function SignIn({ note }) {
   const [isNew, setNew] = useState(false);
   const form = useForm({});
   const { email, password, name } = form.values;
+  const { fields, inputs } = useCustomerFields(isNew, form.problem);
   const signIn = () => send('POST', '/auth/customer/login', { email, password });
   const register = () =>
-    send('POST', '/auth/register', { email, password, name: name.trim() }).catch(async problem => {
+    send('POST', '/auth/register', { email, password, name: name.trim(), fields }).catch(async problem => {
       // The account may be the result of an attempt whose response was lost.
       const session = problem.status === 409 && (await signIn().catch(ignore(401)));
       if (!session) throw problem;
@@ -87,6 +89,7 @@ export function SignIn({ note }) {
         <${Text} label=${t('E-mail')} type="email" autocomplete="username" required ...${form.field('email')} />
         ${isNew ? html`
           <${NewPassword} label=${t('Password')} ...${form.field('password')} />
+          ${inputs}
         ` : html`
           <${Text} label=${t('Password')} type="password" autocomplete="current-password" required ...${form.field('password')} />
           <a href="#forgot">${t('Forgot your password?')}</a>

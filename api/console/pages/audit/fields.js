@@ -76,6 +76,7 @@ export const otherFields = () => ({
   barcode: t('Barcode'),
   compare_at_minor: t('Compare at'),
   extra_delivery_days: t('Extra delivery days'),
+  fields: t('Own fields'),
   manufacturer_id: t('Manufacturer'),
   safety_warnings: t('Safety warnings'),
   withdrawal_exception: t('Exception from withdrawal'),

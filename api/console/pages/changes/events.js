@@ -253,6 +253,7 @@ export const names = () =>
     ...edits('shop.shipping_method', t('Shipping method')),
     ...edits('shop.app', t('App')),
     ...edits('shop.payment_method', t('Payment method')),
+    ...edits('shop.field', t('Own field')),
     ...edits('shop.annotation', t('Data of other systems')),
     ...edits('catalog.manufacturer', t('Manufacturer')),
     ...edits('catalog.price_history', t('Price history')),

@@ -111,6 +111,7 @@ export const requested = (variants, skus, title) =>
       compare_at_kind: variant.compare_at_kind,
       content: measure(variant.content),
       content_base: measure(variant.content_base),
+      fields: variant.fields,
       // Until an upgrade is finished, only their defaults are possible, which reads omit.
       ...(sku_id
         ? { counts_stock, needs_shipping, can_backorder }
@@ -132,7 +133,8 @@ export function faultsOf(problem, at, code) {
       name === 'sale' && part?.endsWith('_at')
         ? part
         : ({ price: 'price_minor', sale: 'sale_minor', on_hand: 'units' }[String(name)] ?? name);
-    if (list === 'variants' && row === String(at)) faults[field] = problem.at(pointer);
+    const path = name === 'fields' && part ? `fields/${part}` : field;
+    if (list === 'variants' && row === String(at)) faults[path] = problem.at(pointer);
   }
   const { sku_code, reason } = problem?.body?.details ?? {};
   if (code && sku_code === code.trim()) faults[reason?.startsWith('SALE') ? 'sale_minor' : 'code'] = problem.words;

@@ -5,7 +5,9 @@ import { t } from '../../lib/i18n.js';
 import { href } from '../../lib/router.js';
 import { html } from '../../lib/ui.js';
 import { Check, Text } from '../../components/fields.js';
+import { bind } from '../../components/form.js';
 import { Count, Minor, Moment, Optional } from '../../components/inputs.js';
+import { FieldValues, useOwnFields } from '../../components/own-fields.js';
 import { DismissPrior } from './duties.js';
 import { levelTone } from '../stock/levels.js';
 
@@ -139,6 +141,12 @@ export function Switches(props) {
   `;
 }
 
+/** @param {Props} props */
+function OwnValues({ of, change, faults }) {
+  const at = (/** @type {string} */ pointer) => faults?.[pointer.slice(1)];
+  return html`<${FieldValues} fields=${useOwnFields('variant')} field=${bind(of, change, { at })} />`;
+}
+
 /** @param {Props & { children?: any }} props */
 export function VariantForm({ children, ...props }) {
   const { of } = props;
@@ -154,6 +162,7 @@ export function VariantForm({ children, ...props }) {
       <${Text} ...${field('code', t('SKU'))} readonly=${!!of.sku_id} placeholder=${of.sku_id ? '' : t('automatic')} />
       <${Text} ...${field('barcode', t('Barcode'))} />
       <${ComparisonFields} ...${props} />
+      <${OwnValues} ...${props} />
       <${Switches} ...${props} />
     </div>
   `;

@@ -39,6 +39,7 @@ const all = () => [
 
 /** @returns {Section[]} */
 const extensions = () => [
+  ['/settings/fields', t('Own fields'), t('custom fields, metafields, engraving, surcharge')],
   ['/settings/apps', t('Apps'), t('own payment methods, cheque, other providers, live rates')],
   ['/settings/scripts', t('Scripts'), t('Google Analytics, Meta pixel, Plausible, Baidu Tongji, chat, consent')],
   ['/settings/css', t('Own CSS'), t('style sheet, design')],
