@@ -7,6 +7,7 @@
 mod agents;
 pub mod alerts;
 pub mod backups;
+mod fields;
 mod goods;
 mod locations;
 mod look;
@@ -161,6 +162,7 @@ async fn create_today(
         let own = Client::new(endpoints.to_vec(), Some(shop_key), DEADLINE)?.patient();
         goods::translate(&own, translations).await?;
         goods::set_costs(&own, skus).await?;
+        fields::create(&own).await?;
         look::create(&own, categories).await?;
         web::create(&own).await?;
         office::create(&own, customers, skus).await
