@@ -27,7 +27,7 @@ use agora_domain::{
 use agora_storage::{Result, rows::Rows};
 use parking_lot::RwLock;
 
-use crate::read::ReadView;
+use crate::{conditions::GoodsFacts, read::ReadView};
 
 /// Maximum number of SKUs in memory. When there are more, all are removed.
 const SKUS_MAX: usize = 100_000;
@@ -36,6 +36,7 @@ const SKUS_MAX: usize = 100_000;
 pub(crate) struct SkuItem {
     pub(crate) picture: Option<PictureHash>,
     pub(crate) facts: Arc<ArticleFacts>,
+    pub(crate) goods: Arc<GoodsFacts>,
     pub(crate) extra_delivery_days: u16,
 }
 
@@ -95,7 +96,7 @@ impl SkuItems {
         let product = view.borrow().product_with(sku)?;
         let found = match &product {
             Some((id, product)) => items_of(product, &view.borrow().categories_of(*id, product)?),
-            None => vec![(sku, SkuItem::default())],
+            None => vec![(sku, SkuItem { goods: GoodsFacts::without_product(sku), ..SkuItem::default() })],
         };
         if found.iter().any(|(_, item)| item.facts.handling != Handling::default()) {
             self.has_met_handling.store(true, Ordering::Release);
@@ -164,7 +165,8 @@ impl KnownItems {
 
 /// Returns the items of all SKUs of a product.
 fn items_of(product: &Product, categories: &[Uid]) -> Vec<(SkuId, SkuItem)> {
-    let items = product.variants.iter().map(|variant| {
+    let goods = GoodsFacts::of_variants(product, categories.to_vec());
+    let items = product.variants.iter().zip(goods).map(|(variant, goods)| {
         let picture = product.picture_of(variant).and_then(PictureHash::parse);
         let weight_g = variant.weight_g.filter(|_| variant.needs_shipping()).unwrap_or(0);
         let facts = ArticleFacts {
@@ -175,7 +177,7 @@ fn items_of(product: &Product, categories: &[Uid]) -> Vec<(SkuId, SkuItem)> {
             handling: variant.handling(),
         };
         let extra_delivery_days = product.extra_delivery_days.filter(|_| variant.needs_shipping()).unwrap_or(0);
-        (variant.sku_id, SkuItem { picture, facts: Arc::new(facts), extra_delivery_days })
+        (variant.sku_id, SkuItem { picture, facts: Arc::new(facts), goods, extra_delivery_days })
     });
     items.collect()
 }

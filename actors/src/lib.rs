@@ -15,6 +15,7 @@
 //! |---|---|
 //! | [`spans`] | the parts of a sampled trace |
 //! | `request` | write requests, consistency levels of reads, and their results |
+//! | [`conditions`] | the language of the conditions that merchants write |
 //! | [`read`] | queries on one state of the rows |
 //! | `rules`, `rulebook`, `items`, `quote` | the rules in memory, their lock, and the price of a purchase |
 //! | [`activity`] | what entities have decided lately, for operators |
@@ -48,6 +49,7 @@ pub mod admission;
 mod blocking;
 pub mod checkout;
 mod cold_reads;
+pub mod conditions;
 mod config;
 mod credentials;
 mod document_lists;
@@ -56,6 +58,7 @@ mod due_queues;
 mod due_rows;
 pub mod external;
 mod feed_reader;
+mod field_days;
 mod flows;
 mod forward;
 mod freshness;
@@ -102,7 +105,8 @@ pub use jobs::{Job, JobResult};
 pub use leader_services::LeaderService;
 pub use metrics::ShopMetrics;
 pub use quote::{
-    CartQuote, GuestPricing, ListedVariant, Quote, QuoteOptions, Simulation, VariantOffer, purchase_of, shown_prices,
+    CartQuote, ConditionTrial, GuestPricing, ListedVariant, Quote, QuoteOptions, Simulation, TrialFindings,
+    VariantOffer, purchase_of, shown_prices,
 };
 pub use read::{CaseError, FeedItem, FeedSlice, Movement, OrderFilter, ReadView, RowPage, StoredEntity};
 pub use request::{Consistency, ReadError, WriteError, WriteRequest, Written};

@@ -40,6 +40,7 @@ mod buyer_at_sale;
 mod carts;
 mod case_review;
 mod charges;
+mod condition_facts;
 mod country;
 mod documents;
 mod entities;

@@ -22,8 +22,8 @@ use agora_domain::{
     id::PrefixedId,
     payments::ProviderAccount,
     pricing::{
-        Coupon, CouponBatch, FlashSale, PricingRules, Promotion, RuleSet, ShippingMethod, ShippingTemplate,
-        TaxSettings, TradeSettings, UnitPrices,
+        CheckoutRule, Coupon, CouponBatch, FlashSale, PricingRules, Promotion, RuleSet, ShippingMethod,
+        ShippingTemplate, TaxSettings, TradeSettings, UnitPrices,
     },
     shop::{
         CheckoutSettings, ConsoleSettings, ConsumerRules, FrontEnd, GeneralSettings, LanguageFile, OfferedLanguages,
@@ -35,7 +35,7 @@ use agora_domain::{
 use agora_storage::{Result, rows::Rows};
 use parking_lot::Mutex;
 
-use crate::read::ReadView;
+use crate::{conditions::ShopConditions, read::ReadView};
 
 /// Maximum number of changed rules that are noted. With more, all rules are read again.
 const CHANGED_MAX: usize = 1_024;
@@ -51,6 +51,7 @@ const RULE_KINDS: &[u16] = &[
     FlashSale::KIND.number,
     ShippingTemplate::KIND.number,
     ShippingMethod::KIND.number,
+    CheckoutRule::KIND.number,
     OwnField::KIND.number,
     SkuPolicy::KIND.number,
     CheckoutSettings::KIND.number,
@@ -78,12 +79,14 @@ pub(crate) fn is_rule(kind: u16) -> bool {
 #[derive(Clone)]
 pub struct ShopRules {
     pub pricing: PricingRules,
+    pub fields: OwnFields,
+    checkout_rules: BTreeMap<Uid, Arc<CheckoutRule>>,
+    pub conditions: Arc<ShopConditions>,
     pub policies: Arc<SkuPolicies>,
     pub checkout: CheckoutSettings,
     pub opening: OpeningSettings,
     pub consumer: ConsumerRules,
     pub web: Arc<WebRules>,
-    pub fields: OwnFields,
     pub levels: CustomerLevels,
     /// Log index of the last change of the levels, so that a later order reads no history.
     pub(crate) levels_index: u64,
@@ -249,14 +252,20 @@ impl RuleLoader<'_> {
         let further = general.further_languages.as_deref();
         let languages = OfferedLanguages::new(general.language, further, &set.trade.country);
         let levels = self.view.document_of_kind(CustomerLevels::KIND.number, CustomerLevels::KIND.only_id())?;
+
+        let fields = OwnFields(self.many(|rules| &rules.fields.0)?);
+        let checkout_rules = self.many(|rules| &rules.checkout_rules)?;
+        let time_zone = general.time_zone.clone().unwrap_or_else(|| "UTC".to_owned());
         Ok(ShopRules {
+            conditions: Arc::new(ShopConditions::new(&set, &checkout_rules, &fields, time_zone)),
+            fields,
+            checkout_rules,
             pricing: PricingRules::new(set),
             policies: Arc::new(self.many(|rules| rules.policies.as_ref())?),
             checkout: self.only()?,
             opening: self.only()?,
             consumer: self.only()?,
             web: Arc::new(self.web(general.public_url.clone())?),
-            fields: OwnFields(self.many(|rules| &rules.fields.0)?),
             levels: self.only()?,
             levels_index: levels.map_or(0, |stored| stored.index),
             commission: self.only()?,

@@ -69,6 +69,7 @@ pub(super) async fn write(
         carrier: carrier.unwrap_or_else(|| "manual".to_owned()),
         status: RuleStatus::Active,
         pick_up: method_id.is_some_and(|id| set.shipping_methods[&id].pick_up),
+        condition: method_id.and_then(|id| set.shipping_methods[&id].condition.clone()),
     };
     put(checkout, method_id, &method, decided).await
 }

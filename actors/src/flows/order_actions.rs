@@ -48,6 +48,9 @@ pub(super) async fn request(checkout: &Checkout<'_>, id: OrderId, action: &Order
             return Box::pin(correct_tax(checkout, id, expected_minor, refund_by.map(String::from))).await;
         }
         OrderAction::Correct(OrderCorrection::ChangeAddressAtSamePrice(address)) => {
+            if let Some(order) = ReadView::of(checkout.rows.as_ref())?.order(id)? {
+                check_conditions(checkout, &order, &address)?;
+            }
             OrderCommand::ChangeAddress { address, keeps_price: true, is_by_buyer: false }
         }
     };
@@ -81,6 +84,9 @@ async fn change_address(checkout: &Checkout<'_>, id: OrderId, address: Box<Addre
     additions.retain(|addition| addition.moves_with(&order));
 
     let mut keeps_price = costs_the_same(checkout, &order, &additions, &address)?;
+    for moved in additions.iter().chain([&order]) {
+        keeps_price &= check_conditions(checkout, moved, &address)?;
+    }
     let is_by_buyer = checkout.requester.actor.is_buyer();
     if is_by_buyer {
         check_not_moved_alone(checkout, &order, &address)?;
@@ -91,6 +97,15 @@ async fn change_address(checkout: &Checkout<'_>, id: OrderId, address: Box<Addre
     let command = OrderCommand::ChangeAddress { address, keeps_price, is_by_buyer };
     Box::pin(add_step(checkout, id, command, &mut decided)).await?;
     Ok(decided)
+}
+
+/// Rejects an address that a checkout rule forbids. Returns whether the conditions of the order's promotions
+/// and shipping method are true there.
+fn check_conditions(checkout: &Checkout<'_>, order: &Order, address: &Address) -> FlowResult<bool> {
+    let view = ReadView::of(checkout.rows.as_ref())?;
+    let rules = checkout.applied_rules()?;
+    let verdict = view.judge_move(&rules, order, address, checkout.requester.actor.is_buyer())?;
+    verdict.map_err(|refusal| Halt::Refuse(refusal.into(), view.index()))
 }
 
 /// The fee of an addition pays for no parcel of its own.

@@ -280,7 +280,13 @@ fn check_offered(checkout: &Checkout<'_>, order: &Order, method: PaymentMethod) 
     // The limits for visitors do not take a method away that the order already has.
     let is_visitor = checkout.requester.actor.is_buyer() && order.payment_method() != Some(method);
     let rules = checkout.applied_rules()?;
+    let broken = if rules.conditions.rules.is_empty() || order.payment_method() == Some(method) {
+        Vec::new()
+    } else {
+        ReadView::of(checkout.rows.as_ref())?.broken_rules(&rules, order, is_visitor)?
+    };
     let mut case = payment_case(&rules, order, is_visitor);
+    case.broken_rules = &broken;
     case.exceeds_unpaid_share = is_visitor && would_exceed_share(checkout, order)?;
     case.carrier_collects = checkout.requester.actor.is_buyer() && order.carrier_collects();
     let checked = rules.checkout.check_method(method, &case);

@@ -83,6 +83,7 @@ fn needs_rules(checkout: &Checkout<'_>, rules: &ShopRules, order: &PlaceOrder) -
     let is_affected = !rules.pricing.have_no_effect_at(checkout.now_ms)
         || checkout.requester.actor.is_buyer()
         || (rules.agents.enabled && has_agent(checkout, order.account))
+        || rules.conditions.binds_programs
         || order.items.iter().any(|(sku, _)| rules.policies.contains_key(sku))
         || !(order.coupon_codes.is_empty() || rules.pricing.set().batches.is_empty())
         || !matches!(reservations::of_buyer(checkout, rules, order.account, &order.items), Ok(None))
@@ -137,6 +138,7 @@ pub(super) async fn place_many(
                 if let Some(change) = change {
                     Box::pin(annotations::add_in_batch(checkout, order, change, &mut decided)).await?;
                 }
+                own.buyers.extend(purchase.account);
                 items.push(Ok(order));
             }
             Err(Halt::Refuse(rejection, decided_at)) => {

@@ -10,7 +10,7 @@ use agora_domain::{
     Quota, Rejection, SkuId, Uid,
     document::{CodedRefusal, DocumentBody, DocumentKind, DocumentOperation, DocumentRequest, RefusalCode},
     id::PrefixedId,
-    pricing::{FlashSale, Promotion, TradeSettings},
+    pricing::{CONDITIONS_MAX, FlashSale, Promotion, RuleStatus, TradeSettings},
     quota::QuotaKey,
     rule_request::RuleRequest,
     shop::{GeneralSettings, LanguageFile},
@@ -57,6 +57,9 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &RuleRequest) -> F
 /// Decides a request for one rule. The caller must hold the exclusive lock.
 pub(super) async fn document(checkout: &Checkout<'_>, request: &DocumentRequest) -> FlowResult<Decided> {
     let mut decided = documents::request(checkout, request).await?;
+    for (id, promotion) in documents::all_written::<Promotion>(&decided)? {
+        check_room_for_condition(checkout, id, &promotion)?;
+    }
     let Some(id) = request.id else {
         check_room(checkout, checkout.applied_rules()?.as_ref(), request.kind)?;
         return Ok(decided);
@@ -112,6 +115,21 @@ async fn check_never_stocked(checkout: &Checkout<'_>, id: Uid) -> FlowResult<()>
     let Some(sku) = first.and_then(|(key, _)| schema::tail_id(&key)) else { return Ok(()) };
     let (id, sku) = (LocationId(id).to_string(), SkuId(Uid(sku)).to_string());
     Err(refuse(checkout, in_use(&id, &sku, format!("location {id} has or had stock of {sku}: leave it empty instead"))))
+}
+
+/// Limits the conditions that every quote evaluates.
+fn check_room_for_condition(checkout: &Checkout<'_>, id: Uid, promotion: &Promotion) -> FlowResult<()> {
+    let counts = |one: &Promotion| {
+        let has_ended = one.ends_at.is_some_and(|end| end.ms() <= checkout.now_ms);
+        one.condition.is_some() && one.status == RuleStatus::Active && !one.needs_coupon && !has_ended
+    };
+
+    let rules = checkout.applied_rules()?;
+    let others = rules.pricing.set().promotions.iter().filter(|(other, one)| **other != id && counts(one));
+    if counts(promotion) && others.count() >= CONDITIONS_MAX {
+        return Err(refuse(checkout, CodedRefusal::limit("the automatic promotions with a condition", CONDITIONS_MAX)));
+    }
+    Ok(())
 }
 
 /// Checks that a promotion with coupons does not become one for everybody.

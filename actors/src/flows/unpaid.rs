@@ -253,6 +253,7 @@ pub(super) fn payment_case<'a>(rules: &ShopRules, order: &'a Order, is_visitor: 
         is_visitor: is_visitor && order.restock_of().is_none(),
         exceeds_unpaid_share: false,
         carrier_collects: false,
+        broken_rules: &[],
     }
 }
 

@@ -8,10 +8,13 @@ mod agents;
 mod buyer;
 mod cart;
 mod delivery;
+mod judge;
 mod listed;
 mod shared_limits;
 mod stock;
 mod supply;
+mod trial;
+mod verdicts;
 mod visitor;
 
 use std::{collections::BTreeMap, sync::Arc};
@@ -22,7 +25,7 @@ use agora_domain::{
     document::CodedRefusal,
     media::PictureHash,
     order::{Line, TermsDates},
-    pricing::{Basket, Bill, DeliveryDays, Priced, PricingRules, RuleSet, price},
+    pricing::{Basket, Bill, CheckoutRule, DeliveryDays, Priced, PricingRules, RuleSet, price},
     purchase::{Purchase, summed_items},
     quota::{QuotaKey, QuotaUse},
     rejection::Shortage,
@@ -30,7 +33,6 @@ use agora_domain::{
     stock::units_of,
 };
 
-use self::stock::StoredAvailability;
 pub(crate) use self::{
     agents::BuyerAgents,
     stock::StockNeeds,
@@ -40,7 +42,9 @@ pub use self::{
     buyer::Simulation,
     cart::{CartQuote, purchase_of},
     listed::{GuestPricing, ListedVariant, VariantOffer, shown_prices},
+    trial::{ConditionTrial, TrialFindings},
 };
+use self::{judge::Judge, stock::StoredAvailability};
 use crate::rules::ShopRules;
 
 pub struct QuoteOptions {
@@ -61,6 +65,9 @@ pub struct Quote {
     pub shortages: Vec<Shortage>,
     /// Purchase limits, presale quotas and rules for visitors that would reject an order.
     pub exceeded: Vec<CodedRefusal>,
+    /// The keys of the fields of orders whose condition is not true.
+    pub unasked_fields: Vec<String>,
+    broken_rules: Vec<Arc<CheckoutRule>>,
     pub shipped: ShippedGoods,
     pub delivery_days: Option<DeliveryDays>,
     pub(crate) address: Option<Address>,
@@ -91,6 +98,7 @@ impl Quote {
             is_visitor,
             exceeds_unpaid_share,
             carrier_collects: false,
+            broken_rules: &self.broken_rules,
         }
     }
 }
@@ -142,8 +150,11 @@ pub(crate) fn quote(
         Some(currency) => currency,
         None => common_currency(lines.iter().map(|(article, _)| article.own_price))?.unwrap_or(rules.set().currency),
     };
+    let is_order = admitted.is_some();
+    let judge = Judge::of_purchase(supply, purchase, options.now_ms);
     let offer = StoredAvailability::new(
-        supply,
+        &judge,
+        address.as_ref(),
         purchase.account,
         units_of(&supply.rules.policies, items.iter().copied()),
         simulation.map(|simulation| &simulation.uses),
@@ -179,7 +190,14 @@ pub(crate) fn quote(
         needed.limit < u64::MAX && matches!(needed.quota, QuotaKey::CustomerUses(..) | QuotaKey::Purchased(..))
     };
     let has_limit = !priced.coupons.is_empty() || priced.quota_uses.iter().chain(&needs.quotas).any(is_own_limit);
-    let shared_turn = purchase.account.filter(|_| has_limit).map_or(Ok(None), |buyer| supply.shared_turn(buyer))?;
+    let binds_visitor = options.for_visitor && !is_restock;
+    let verdicts = verdicts::of_purchase(&judge, purchase, &priced, address.as_ref(), binds_visitor, is_order)?;
+    exceeded.extend(verdicts.refusals);
+    let shared_turn = match purchase.account {
+        Some(buyer) if judge.has_found_new_buyer() => Some(supply.first_order_turn(buyer)?),
+        Some(buyer) if has_limit => supply.shared_turn(buyer)?,
+        _ => None,
+    };
     let (for_visitor, shipped) = (options.for_visitor, shipped_goods(supply, &priced.bill)?);
     // Agents buy in bulk, and the shop has admitted them.
     let is_size_limited = for_visitor && !is_restock;
@@ -214,6 +232,8 @@ pub(crate) fn quote(
         pictures,
         shortages,
         exceeded,
+        unasked_fields: verdicts.unasked_fields,
+        broken_rules: verdicts.broken_rules,
         shipped,
         address,
         agents,

@@ -5,9 +5,11 @@
 //! unpaid order counts until it ends, that of an unproven account for an hour at most. Orders of these
 //! accounts take turns, so that none is priced without one that is in flight.
 
+use std::cell::Cell;
+
 use agora_domain::{
     AccountId, Order, OrderId, OrderStatus, Uid,
-    buyers::{Customer, Registration},
+    buyers::{Customer, PastOrder, PastOrderList, Registration},
     pricing::CouponStatus,
     quota::{QuotaKey, QuotaUse},
     shop::SHORT_HOLD_MS,
@@ -68,6 +70,55 @@ impl Supply<'_> {
         }
         let quota = QuotaKey::SharedOrders(Customer::mailbox_id(&email));
         Ok(Some(QuotaUse { quota, amount: 1, limit: self.used(quota)? + 1 }))
+    }
+
+    /// Returns a turn for any buyer, so that only one of two simultaneous orders is the first.
+    pub(super) fn first_order_turn(&self, buyer: AccountId) -> Result<QuotaUse> {
+        let quota = QuotaKey::SharedOrders(self.email_of(buyer)?.map_or(buyer.0, |own| Customer::mailbox_id(&own.1)));
+        Ok(QuotaUse { quota, amount: 1, limit: self.used(quota)? + 1 })
+    }
+
+    /// Whether an account of the buyer has an order that counts and is older than `placed`, or an imported one.
+    pub(super) fn has_ordered(
+        &self,
+        buyer: Option<AccountId>,
+        cart_email: Option<&str>,
+        placed: Option<OrderId>,
+    ) -> Result<bool> {
+        let has_order = |id, is_unproven| self.has_order(&OtherAccount { id, is_unproven }, placed);
+        let others = match (buyer, cart_email) {
+            (Some(buyer), _) if self.own.buyers.contains(&buyer) || has_order(buyer, false)? => return Ok(true),
+            (Some(buyer), _) => self.sharing_accounts(buyer, |other| has_order(other, true))?,
+            (None, Some(email)) => {
+                self.view
+                    .sharing_accounts(AccountId::NOBODY, Registration::Guest, email, |other| has_order(other, true))?
+            }
+            (None, None) => Vec::new(),
+        };
+
+        for other in others {
+            if self.has_order(&other, placed)? {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    fn has_order(&self, account: &OtherAccount, placed: Option<OrderId>) -> Result<bool> {
+        let is_earlier = |order: &Order| placed.is_none_or(|placed| order.id < placed);
+        let seen = Cell::new(0_usize);
+        let decides = |order: &Order| {
+            !is_earlier(order)
+                || self.counts_for_both(account, order)
+                || seen.replace(seen.get() + 1) == SHARED_ORDERS_MAX
+        };
+        let filter = OrderFilter { account: Some(account.id), status: None };
+        if self.view.orders_where(filter, None, false, 1, &decides)?.0.items.iter().any(is_earlier) {
+            return Ok(true);
+        }
+
+        let (from, to) = PastOrderList::of_customer(account.id).keys_after(None);
+        Ok(self.view.document_ids_between::<PastOrder>(from, to).next().transpose()?.is_some())
     }
 
     fn email_of(&self, buyer: AccountId) -> Result<Option<(Registration, String)>> {

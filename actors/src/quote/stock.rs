@@ -7,9 +7,10 @@ use std::{cell::Cell, collections::BTreeMap, sync::Arc};
 
 use agora_domain::{
     AccountId, Rejection, SkuId, Uid,
+    address::Address,
     catalogue::{Handling, UNLIMITED_UNITS},
     document::{CodedRefusal, RefusalCode},
-    pricing::{Article, ArticleFacts, Availability, Bill},
+    pricing::{Article, ArticleFacts, Availability, Basket, Bill},
     quota::{QuotaKey, QuotaUse},
     rejection::Shortage,
     shop::{AbandonedHolds, HeldSupply},
@@ -19,7 +20,10 @@ use agora_domain::{
 use agora_storage::{Error, Result};
 use serde_json::json;
 
-use super::supply::{OwnChanges, QuoteError, Supply};
+use super::{
+    judge::{Judge, JudgedCart},
+    supply::{OwnChanges, QuoteError, Supply},
+};
 use crate::{
     items::{SkuItem, SkuItems},
     read::ReadView,
@@ -209,6 +213,8 @@ pub(super) fn orderable_by_guest(
 /// Answers the questions of the pricing function, which knows no storage errors.
 pub(super) struct StoredAvailability<'a> {
     supply: &'a Supply<'a>,
+    judge: &'a Judge<'a>,
+    address: Option<&'a Address>,
     buyer: Option<AccountId>,
     purchased: UnitsBySku,
     /// The buyer's uses of promotions in a simulation.
@@ -220,19 +226,20 @@ pub(super) struct StoredAvailability<'a> {
 
 impl<'a> StoredAvailability<'a> {
     pub(super) fn new(
-        supply: &'a Supply<'a>,
+        judge: &'a Judge<'a>,
+        address: Option<&'a Address>,
         buyer: Option<AccountId>,
         purchased: UnitsBySku,
         uses: Option<&'a BTreeMap<Uid, u64>>,
         network: Option<Uid>,
         now_ms: i64,
     ) -> Self {
-        Self { supply, buyer, purchased, uses, network, now_ms, error: Cell::new(None) }
+        Self { supply: judge.supply, judge, address, buyer, purchased, uses, network, now_ms, error: Cell::new(None) }
     }
 
     /// Returns an error if any answer was wrong because a row could not be read.
     pub(super) fn finish(self) -> Result<()> {
-        self.error.into_inner().map_or(Ok(()), Err)
+        self.error.into_inner().map_or(self.judge.finish(), Err)
     }
 
     /// Buyers cannot decline a gift, so one that their network may not hold counts as sold out.
@@ -263,6 +270,11 @@ impl Availability for StoredAvailability<'_> {
 
     fn coupons_shared(&self, batch: Uid) -> u64 {
         self.buyer.and_then(|buyer| self.read(self.supply.coupons_shared(buyer, batch))).unwrap_or(0)
+    }
+
+    fn selects(&self, condition: &str, _: &Basket, bill: &Bill) -> Vec<bool> {
+        let cart = JudgedCart::of_bill(bill, self.address);
+        self.judge.selects(&self.supply.rules.conditions.get(condition), &cart)
     }
 
     fn gift(&self, sku: SkuId, earlier: &[(SkuId, u32)]) -> Option<(Article, u64)> {

@@ -35,6 +35,8 @@ pub(crate) struct OwnChanges {
     pub(crate) reserved: BTreeMap<SkuId, u64>,
     /// The events of earlier orders, which take their units from particular locations.
     pub(crate) sku_events: BTreeMap<SkuId, Vec<SkuEvent>>,
+    /// The accounts of earlier orders.
+    pub(crate) buyers: Vec<AccountId>,
     /// Negative for what an edited order has.
     pub(crate) quotas: BTreeMap<Uid, i128>,
     /// Replace the stored coupons.

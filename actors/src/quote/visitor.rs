@@ -16,7 +16,13 @@ use crate::{read::ReadView, rules::ShopRules};
 
 impl ShopRules {
     pub fn for_visitors(&self) -> VisitorRules<'_> {
-        VisitorRules { settings: &self.checkout, set: self.pricing.set(), shipped: ShippedGoods::Purchased }
+        VisitorRules {
+            settings: &self.checkout,
+            set: self.pricing.set(),
+            shipped: ShippedGoods::Purchased,
+            is_address_judged: self.conditions.needs_address,
+            is_postcode_judged: self.conditions.needs_postcode,
+        }
     }
 }
 

@@ -210,6 +210,9 @@ impl ReadView {
                 let details = json!({"line_id": line.line_id, "has_other_tax": true});
                 return Err(CodedRefusal::new(RefusalCode::NotReturnable, detail, &details).into());
             }
+            if let Some(refusal) = self.judge_exchange(rules, &orders[0], [line.sku_id, new], context.by == BUYER)? {
+                return Err(refusal.into());
+            }
             let (old, new) = (self.named_sku(line.sku_id)?, self.named_sku(new)?);
             let then_minor = self.price_then_minor(orders, line.line_id)?;
             let prices = known_prices.take().map_or_else(|| self.exchange_prices(orders, rules, context.now_ms), Ok)?;

@@ -91,7 +91,7 @@ impl ReadView {
     }
 
     /// Returns the categories that the product of a SKU had after an entry, and all above them.
-    fn categories_as_of(&self, sku: SkuId, index: u64) -> Result<Vec<Uid>> {
+    pub(super) fn categories_as_of(&self, sku: SkuId, index: u64) -> Result<Vec<Uid>> {
         let product = self.product_of(sku)?.map_or(Ok(None), |id| self.known_as_of::<Product>(id.uid(), index))?;
         let mut all = Vec::new();
         for category in product.into_iter().flat_map(|product| product.category_ids) {

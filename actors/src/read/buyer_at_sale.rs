@@ -18,7 +18,7 @@ use crate::rules::ShopRules;
 const GROWTH_ORDERS_MAX: usize = 100;
 
 impl ReadView {
-    pub(super) fn buyer_as_of(&self, rules: &ShopRules, account: AccountId, index: u64) -> Result<Buyer> {
+    pub(crate) fn buyer_as_of(&self, rules: &ShopRules, account: AccountId, index: u64) -> Result<Buyer> {
         let mut buyer = Buyer { account: Some(account), ..Buyer::default() };
         let customer = self.known_as_of::<Customer>(account.0, index)?;
         // A guest may be as new as the order.

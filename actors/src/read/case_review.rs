@@ -79,6 +79,7 @@ impl ReadView {
         if case.loses_threshold(orders, &units, rules)
             || case.moves_discount(orders, &articles, rules)
             || keeps_only_gifts
+            || self.loses_condition(first, &units, rules)?
         {
             case.flag(CaseFlag::ThresholdLost);
         }

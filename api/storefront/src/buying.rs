@@ -140,6 +140,7 @@ fn country_rules(rows: &StoreRows) -> ApiResult<String> {
     let shown = json!({
         "consumer": rules.consumer, "tax_area": tax_area, "postcode_countries": by_postcode,
         "untaxes_businesses": untaxes_businesses,
+        "judges_address": rules.conditions.reads_address,
     });
     Ok(shown.to_string())
 }

@@ -161,7 +161,7 @@ impl ShownOffers {
     }
 
     fn is_on_items(&self, applied: &AppliedPromotion) -> bool {
-        let promotion = self.rules.pricing.set().promotions.get(&applied.id);
+        let promotion = self.rules.pricing.set().promotions.get(&applied.id).filter(|one| one.condition.is_none());
         applied.is_flash_sale || promotion.is_some_and(|promotion| promotion.stage() <= PromotionStage::Item)
     }
 }

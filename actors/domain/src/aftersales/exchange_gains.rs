@@ -91,6 +91,7 @@ fn are_treated_alike(
         prices.any(|price| (price.sku_id, price.min_quantity, price.price_minor) == (sku, 1, listed_minor))
     };
     let is_alike = |rule: &Promotion| match rule.kind {
+        _ if rule.condition.as_ref().is_some_and(|condition| condition.contains("line.")) => false,
         // Each SKU has a limit of its own.
         PromotionType::Presale => false,
         PromotionType::MemberPrice => {

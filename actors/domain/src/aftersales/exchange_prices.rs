@@ -60,7 +60,10 @@ impl ExchangePrices {
         let is_restock = orders[0].restock_of().is_some();
         let is_open = |rule: &&Arc<Promotion>| {
             let has_limit = rule.uses_max.or(rule.uses_per_customer_max).is_some() || rule.budget_minor.is_some();
-            let has_condition = rule.needs_coupon || rule.min_minor.is_some() || rule.min_quantity.is_some();
+            let has_condition = rule.needs_coupon
+                || rule.condition.is_some()
+                || rule.min_minor.is_some()
+                || rule.min_quantity.is_some();
             let is_for_buyer =
                 is_for_customer(&rule.customer_levels, &rule.agent_tiers, level.as_deref(), tier.as_deref());
             rule.status == RuleStatus::Active && is_for_buyer && !has_limit && !has_condition && !is_restock

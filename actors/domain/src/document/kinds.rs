@@ -37,8 +37,8 @@ use crate::{
     },
     people::{ApiKey, Session, Staff, StaffSettings},
     pricing::{
-        Coupon, CouponBatch, FlashSale, PostcodeRates, Promotion, ShippingMethod, ShippingTemplate, TaxSettings,
-        TradeSettings,
+        CheckoutRule, Coupon, CouponBatch, FlashSale, PostcodeRates, Promotion, ShippingMethod, ShippingTemplate,
+        TaxSettings, TradeSettings,
     },
     privacy::{Erasure, Redaction},
     shop::{
@@ -72,6 +72,7 @@ const KINDS: &[DocumentRules] = &[
     DocumentRules::of::<TaxSettings>(),
     DocumentRules::of::<ShippingTemplate>(),
     DocumentRules::of::<ShippingMethod>(),
+    DocumentRules::of::<CheckoutRule>(),
     DocumentRules::of::<PostcodeRates>(),
     DocumentRules::of::<SkuPolicy>(),
     DocumentRules::of::<CheckoutSettings>(),

@@ -29,6 +29,7 @@ pub enum RefusalCode {
     PurchaseCapExceeded,
     PresaleQuotaExceeded,
     PresaleMixed,
+    CheckoutRule,
     NotDeliverable,
     PaymentMethodUnavailable,
     RefundExceedsCaptured,
@@ -52,7 +53,7 @@ pub enum RefusalCode {
 }
 
 impl RefusalCode {
-    pub const ALL: [Self; 34] = [
+    pub const ALL: [Self; 35] = [
         Self::NotFound,
         Self::VersionMismatch,
         Self::DuplicateExternalId,
@@ -69,6 +70,7 @@ impl RefusalCode {
         Self::PurchaseCapExceeded,
         Self::PresaleQuotaExceeded,
         Self::PresaleMixed,
+        Self::CheckoutRule,
         Self::NotDeliverable,
         Self::PaymentMethodUnavailable,
         Self::RefundExceedsCaptured,
@@ -108,6 +110,7 @@ impl RefusalCode {
             Self::PurchaseCapExceeded => "PURCHASE_CAP_EXCEEDED",
             Self::PresaleQuotaExceeded => "PRESALE_QUOTA_EXCEEDED",
             Self::PresaleMixed => "PRESALE_MIXED",
+            Self::CheckoutRule => "CHECKOUT_RULE",
             Self::NotDeliverable => "NOT_DELIVERABLE",
             Self::PaymentMethodUnavailable => "PAYMENT_METHOD_UNAVAILABLE",
             Self::RefundExceedsCaptured => "REFUND_EXCEEDS_CAPTURED",

@@ -6,7 +6,7 @@ use std::{
 };
 
 use super::{
-    bill::BillLine,
+    bill::{Bill, BillLine},
     manual::ManualTerms,
     rules::{
         coupon::Coupon,
@@ -199,6 +199,11 @@ pub trait Availability {
     /// address have used together, or 0 if that account has used none.
     fn coupons_shared(&self, _batch: Uid) -> u64 {
         0
+    }
+
+    /// Returns whether the condition of a promotion is true for each purchased line of an unfinished bill.
+    fn selects(&self, _condition: &str, basket: &Basket, _bill: &Bill) -> Vec<bool> {
+        vec![false; basket.lines.len()]
     }
 
     /// Returns a SKU and the units that are left beyond the purchased ones and the `earlier` gifts,

@@ -33,6 +33,7 @@ pub use self::{
     reason::RejectionReason,
     rule_set::{PricingRules, RuleSet},
     rules::{
+        checkout_rule::{CONDITION_CHARS_MAX, CONDITIONS_MAX, CheckoutRule, RuleAudience},
         coupon::{Coupon, CouponAction, CouponStatus},
         coupon_batch::{CouponBatch, PRINTED_COUPONS_MAX},
         faults::CheckedRule,

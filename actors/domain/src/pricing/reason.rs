@@ -22,6 +22,8 @@ pub enum RejectionReason {
     Ended,
     WrongCurrency,
     WrongCustomer,
+    /// The promotion's own condition is true for no line.
+    Condition,
     NoMatchingItem,
     Exclusive,
     StackGroup,
@@ -55,6 +57,7 @@ impl RejectionReason {
         "ENDED",
         "WRONG_CURRENCY",
         "WRONG_CUSTOMER",
+        "CONDITION",
         "NO_MATCHING_ITEM",
         "EXCLUSIVE",
         "STACK_GROUP",

@@ -78,7 +78,7 @@ impl UnitPrices {
             }
         }
         let (mut offers, mut offers_by_sku, mut broad_offers) = (Vec::new(), Vec::new(), Vec::new());
-        for offer in rules.offers.iter().filter(|offer| offer.turn <= LAST_TURN) {
+        for offer in rules.offers.iter().filter(|offer| is_in_unit_price(offer)) {
             let promotion = &*offer.promotion;
             if promotion.needs_coupon || !is_for_guests(&promotion.customer_levels, &promotion.agent_tiers) {
                 continue;
@@ -189,7 +189,7 @@ impl PricingRules {
     /// Returns the price that [`UnitPrices::price`] stands for, from any buyer's bill for one unit.
     pub fn unit_price_in(&self, bill: &Bill) -> Option<Money> {
         let line = bill.lines.first()?;
-        let is_included = |id: Uid| self.offers.iter().any(|offer| offer.id == id && offer.turn <= LAST_TURN);
+        let is_included = |id: Uid| self.offers.iter().any(|offer| offer.id == id && is_in_unit_price(offer));
         let included = line
             .discounts
             .iter()
@@ -197,6 +197,11 @@ impl PricingRules {
         let off_minor: i64 = included.map(|part| part.amount_minor).sum();
         Some(Money::new(line.unit_price_minor - off_minor, bill.currency))
     }
+}
+
+/// Only a cart can tell whether a condition is true.
+fn is_in_unit_price(offer: &ActiveOffer) -> bool {
+    offer.turn <= LAST_TURN && offer.promotion.condition.is_none()
 }
 
 fn is_for_guests(levels: &[String], tiers: &[String]) -> bool {

@@ -3,6 +3,8 @@
 //! Cash on delivery and bank transfers are restricted, because such an order holds its stock for
 //! days without a payment.
 
+use std::sync::Arc;
+
 use serde_json::{Value, json};
 
 use super::{checkout::CheckoutSettings, visitors::SHORT_HOLD_MS};
@@ -11,7 +13,7 @@ use crate::{
     json_text::money_object,
     money::{Currency, Money},
     order::PaymentMethod,
-    pricing::Bill,
+    pricing::{Bill, CheckoutRule},
 };
 
 /// The facts of an order that decide how it can be paid.
@@ -29,9 +31,15 @@ pub struct PaymentCase<'a> {
     pub exceeds_unpaid_share: bool,
     /// Whether the buyer would pay twice with any method but cash on delivery.
     pub carrier_collects: bool,
+    /// The checkout rules that the order matches.
+    pub broken_rules: &'a [Arc<CheckoutRule>],
 }
 
 impl PaymentCase<'_> {
+    pub fn rule_against(&self, method: PaymentMethod) -> Option<&CheckoutRule> {
+        self.broken_rules.iter().map(Arc::as_ref).find(|rule| rule.payment_methods.contains(&method))
+    }
+
     /// Returns the amounts that a provider would collect. Only a presale has a second one above 0.
     fn payments(&self) -> [Money; 2] {
         let first = self.due.or(self.bill.map(Bill::due_first)).unwrap_or(self.total);
@@ -44,6 +52,7 @@ impl PaymentCase<'_> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MethodObstacle {
     NotOffered,
+    CheckoutRule,
     Presale,
     FlashSale,
     Currency,
@@ -69,6 +78,7 @@ impl MethodObstacle {
     pub fn reason(self) -> &'static str {
         match self {
             Self::NotOffered => "NOT_OFFERED",
+            Self::CheckoutRule => "CHECKOUT_RULE",
             Self::Presale => "PRESALE",
             Self::FlashSale => "FLASH_SALE",
             Self::Currency => "CURRENCY",
@@ -82,6 +92,7 @@ impl MethodObstacle {
     fn text(self, total: Money) -> String {
         match self {
             Self::NotOffered => "by this shop".into(),
+            Self::CheckoutRule => "for this order".into(),
             Self::Presale => "for a presale".into(),
             Self::FlashSale => "for a flash sale".into(),
             Self::Currency => format!("in {}", total.currency),
@@ -115,6 +126,10 @@ impl CheckoutSettings {
         let detail = format!("{} is not accepted {}: {advice}", method.as_str(), obstacle.text(case.total));
         let mut details = obstacle.details(method);
         details["payment_methods"] = others.into();
+        if let Some(rule) = case.rule_against(method) {
+            details["message"] = json!(rule.message);
+            details["translations"] = json!(rule.translated_messages());
+        }
         CodedRefusal::new(RefusalCode::PaymentMethodUnavailable, detail, &details)
     }
 
@@ -126,6 +141,7 @@ impl CheckoutSettings {
         let unpaid_stock = case.exceeds_unpaid_share.then_some(MethodObstacle::UnpaidStock);
         match method {
             _ if !self.payment_methods.contains(&method) => Some(MethodObstacle::NotOffered),
+            _ if case.rule_against(method).is_some() => Some(MethodObstacle::CheckoutRule),
             _ if case.carrier_collects && method != PaymentMethod::CashOnDelivery => {
                 Some(MethodObstacle::CarrierCollects)
             }

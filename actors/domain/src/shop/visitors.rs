@@ -73,6 +73,9 @@ pub struct VisitorRules<'a> {
     pub settings: &'a CheckoutSettings,
     pub set: &'a RuleSet,
     pub shipped: ShippedGoods,
+    /// Whether a condition reads the address, so that a visitor could avoid it by giving none.
+    pub is_address_judged: bool,
+    pub is_postcode_judged: bool,
 }
 
 impl VisitorRules<'_> {
@@ -94,6 +97,7 @@ impl VisitorRules<'_> {
         let mut rates = self.set.tax.classes.iter().flat_map(|class| &class.rates);
         self.shipped != ShippedGoods::Nothing
             && (self.has_active_method()
+                || self.is_address_judged
                 || !self.settings.countries.is_empty()
                 || rates.any(|rate| rate.country.is_some() || rate.region.is_some()))
     }
@@ -104,6 +108,7 @@ impl VisitorRules<'_> {
         let is_abroad = |country: &str| iso_code(country) != home;
         let mut rates = self.set.tax.classes.iter().flat_map(|class| &class.rates);
         self.needs_address()
+            || self.is_address_judged
             || self.set.tax.policy.as_ref().is_some_and(|policy| !policy.collects_in.is_empty())
             || !self.settings.countries.is_empty()
             || rates.any(|rate| rate.region.is_some() || rate.country.as_deref().is_some_and(is_abroad))
@@ -180,7 +185,12 @@ impl VisitorRules<'_> {
             let mut territories = policy.territories.iter().filter(|_| self.shipped != ShippedGoods::Nothing);
             has_local_rates || territories.any(|one| one.country == iso_code(country) && !one.postcodes.is_empty())
         });
-        decides_tax || zones.any(|zone| zone.postcode_country().is_some_and(|of| iso_code(of) == iso_code(country)))
+        let is_judged = self.is_postcode_judged
+            && Country::of(country).is_some_and(|of| of.required.contains('Z'))
+            && self.shipped != ShippedGoods::Nothing;
+        decides_tax
+            || is_judged
+            || zones.any(|zone| zone.postcode_country().is_some_and(|of| iso_code(of) == iso_code(country)))
     }
 
     /// Whether tax or shipping fees differ between the regions of a country.

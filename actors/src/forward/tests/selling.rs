@@ -30,6 +30,7 @@ pub fn purchase() -> Purchase {
         payment_method: Some(PaymentMethod::BankTransfer),
         manual: None,
         taxed_by: None,
+        cart_email: None,
         queue_passes: vec![QueuePass {
             flash_sale: DOCUMENT,
             account: ACCOUNT,

@@ -4,6 +4,7 @@
 
 use std::{borrow::Cow, time::Duration};
 
+use agora_actors::conditions::edit_distance;
 use agora_domain::{people::Actor, sku::LocationId};
 
 use crate::{
@@ -267,7 +268,7 @@ impl<'a> Query<'a> {
 
 fn unknown(name: &str, allowed: &[&'static str]) -> Box<Problem> {
     let shown: String = name.chars().take(60).collect();
-    let nearest = allowed.iter().min_by_key(|known| distance(&shown, known));
+    let nearest = allowed.iter().min_by_key(|known| edit_distance(&shown, known));
     let message = match nearest {
         Some(nearest) => format!("unknown query parameter {shown}: the most similar valid one is {nearest}"),
         None => format!("unknown query parameter {shown}: this endpoint has none"),
@@ -294,23 +295,6 @@ fn decode(text: &str) -> Option<Cow<'_, str>> {
 
 fn hex(digit: u8) -> Option<u8> {
     char::from(digit).to_digit(16).and_then(|digit| u8::try_from(digit).ok())
-}
-
-/// The Levenshtein distance: the number of letters to change, add or remove. Both texts must be
-/// short, because the time is proportional to the product of their lengths.
-fn distance(left: &str, right: &str) -> usize {
-    let right: Vec<char> = right.chars().collect();
-    let mut row: Vec<usize> = (0..=right.len()).collect();
-    for (at, letter) in left.chars().enumerate() {
-        let mut diagonal = row[0];
-        row[0] = at + 1;
-        for (column, other) in right.iter().enumerate() {
-            let changed = diagonal + usize::from(letter != *other);
-            diagonal = row[column + 1];
-            row[column + 1] = changed.min(row[column] + 1).min(diagonal + 1);
-        }
-    }
-    row[right.len()]
 }
 
 #[cfg(test)]

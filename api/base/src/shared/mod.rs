@@ -7,6 +7,7 @@ pub mod approvals;
 pub mod bill_views;
 pub mod billing;
 pub mod buyers;
+pub mod conditions;
 pub mod items;
 pub mod opening;
 pub mod opening_stock;

@@ -121,6 +121,7 @@ impl Call {
             items: items?,
             manual: None,
             taxed_by: None,
+            cart_email: None,
         })
     }
 

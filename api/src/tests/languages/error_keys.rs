@@ -7,7 +7,7 @@ use agora_language::{error_key, placeholders};
 use super::*;
 
 /// The beginnings of messages that a shared function completes with its argument.
-const COMPOSED: [&str; 3] = ["invalid type: null, ", "expected ", " must be "];
+const COMPOSED: [&str; 4] = ["at character {position}: ", "invalid type: null, ", "expected ", " must be "];
 
 /// Appends the product's code without its tests, with each literal in one line.
 fn read_sources(path: &Path, code: &mut String) {

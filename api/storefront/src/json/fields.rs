@@ -34,6 +34,10 @@ struct StorefrontField<'a> {
     min: Option<i64>,
     /// The highest integer, or the most characters in a text.
     max: Option<i64>,
+    /// The first day that can be chosen today, such as 2027-01-31. Null for no limit.
+    earliest: Option<String>,
+    /// The last day that can be chosen today. Null for no limit.
+    latest: Option<String>,
     /// Whether a text may have several lines.
     multiline: bool,
     /// The values of the types `choice` and `choices`, which are the same in all languages.
@@ -57,6 +61,7 @@ impl<'a> StorefrontFields<'a> {
 impl<'a> StorefrontField<'a> {
     fn new(field: &'a OwnField, rows: &StoreRows) -> Self {
         let tag = rows.language.tag();
+        let [earliest, latest] = rows.offers.rules.allowed_days(field, rows.api.shop.wall_ms());
         let (min, max) = field.rule().limits().unzip();
         Self {
             on: field.on,
@@ -68,6 +73,8 @@ impl<'a> StorefrontField<'a> {
             required: field.required,
             min,
             max,
+            earliest,
+            latest,
             multiline: field.multiline,
             choices: &field.choices,
             choice_labels: field.choices.iter().map(|choice| (choice.as_str(), field.choice_in(choice, tag))).collect(),

@@ -28,6 +28,13 @@ pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
     let Ok(view) = api.shop.read_local() else { return };
     let drops = view.document_ids::<SalesDrop>(SalesDrop::OPEN, None, false).take(COUNTED_MAX).count();
     page.gauge("agora_sales_drops_open", "Drops of orders or payments that have not ended.", drops as u64);
+
+    let failing = api.shop.rules().map_or(0, |rules| rules.conditions.failing());
+    page.gauge(
+        "agora_conditions_failing",
+        "Conditions that have failed since the last change of a rule.",
+        failing as u64,
+    );
 }
 
 pub fn write_from_memory(api: &ApiState, status: &Status, page: &mut MetricsPage) {

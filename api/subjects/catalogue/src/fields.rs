@@ -5,6 +5,7 @@ use agora_api_base::{
     endpoint::Endpoint,
     forms::{Form, RuleReader, routes},
     response::problem::ApiResult,
+    shared::conditions::check_field,
 };
 use agora_domain::{
     document::ListKey,
@@ -34,6 +35,7 @@ pub fn endpoints() -> Vec<Endpoint> {
 
 fn checked(mut field: OwnField, reader: &mut RuleReader<'_>) -> ApiResult<OwnField> {
     reader.report(field.faults());
+    check_field(reader, &field)?;
 
     // Simultaneous requests can pass this limit, but not that of the kind.
     let active = reader.rows.own_fields()?.keys(&[field.on]);

@@ -2,6 +2,7 @@
 //! policies of SKUs. Quotes and the simulator apply them, and the setup gives a new shop its first ones.
 
 mod batches;
+mod conditions;
 mod config;
 pub mod country;
 mod country_file;
@@ -36,6 +37,8 @@ const CHAPTER: Chapter = Chapter {
         ("shipping-methods", "Shipping methods", "The ways of delivery that buyers choose from."),
         ("shipping-templates", "Shipping templates", "Shipping fees by region, weight and quantity."),
         ("shipping", "Shipping fees", "What each method charges for a purchase."),
+        ("checkout-rules", "Checkout rules", "The shop's own reasons to reject an order or a payment method."),
+        ("conditions", "Conditions", "The variables that conditions read, and trials on past orders."),
     ],
 };
 
@@ -48,6 +51,7 @@ fn endpoints() -> Vec<Endpoint> {
         coupons::endpoints(),
         flash_sales::endpoints(),
         shipping::endpoints(),
+        conditions::endpoints(),
         config::endpoints(),
         sku_policies::endpoints(),
         rehearsals::endpoints(),

@@ -2,7 +2,7 @@
 
 use std::cell::OnceCell;
 
-use agora_actors::{ReadView, spawn_blocking};
+use agora_actors::{ReadView, conditions::ConditionPlace, spawn_blocking};
 use agora_api_base::{
     access::auth::Access,
     documents,
@@ -14,6 +14,7 @@ use agora_api_base::{
         problem::{ApiResult, Problem, Success},
         reply::Reply,
     },
+    shared::conditions::check_condition,
 };
 use agora_domain::{
     Money, SkuId, Uid,
@@ -81,6 +82,7 @@ static FORM: Form<Promotion> = Form::new(checked).checking_changes(check_change)
 
 fn checked(promotion: Promotion, reader: &mut RuleReader<'_>) -> ApiResult<Promotion> {
     reader.report(promotion.faults());
+    check_condition(reader, "/condition", promotion.condition.as_deref(), ConditionPlace::Promotion)?;
     Ok(promotion.with_defaults())
 }
 

@@ -1,5 +1,6 @@
 //! `/shipping-templates` and `/shipping-methods`: the fees, and the choices that buyers have.
 
+use agora_actors::conditions::ConditionPlace;
 use agora_api_base::{
     documents::{self, DocumentView},
     endpoint::{Call, Endpoint, written_document},
@@ -8,6 +9,7 @@ use agora_api_base::{
         problem::{ApiResult, Success},
         reply::Reply,
     },
+    shared::conditions::check_condition,
 };
 use agora_domain::{
     Command, Currency,
@@ -66,8 +68,13 @@ pub fn endpoints() -> Vec<Endpoint> {
 }
 
 static TEMPLATE_FORM: Form<ShippingTemplate> = Form::new(without_faults).checking_changes(check_kept);
-static METHOD_FORM: Form<ShippingMethod> = Form::new(without_faults);
+static METHOD_FORM: Form<ShippingMethod> = Form::new(checked_method);
 static FLAT_FORM: Form<FlatFee> = Form::plain();
+
+fn checked_method(method: ShippingMethod, reader: &mut RuleReader<'_>) -> ApiResult<ShippingMethod> {
+    check_condition(reader, "/condition", method.condition.as_deref(), ConditionPlace::ShippingMethod)?;
+    without_faults(method, reader)
+}
 
 /// A list is replaced as a whole, so a client that does not know a field of zones would remove it unnoticed.
 fn check_kept(_: &ShippingTemplate, before: &ShippingTemplate, patch: &Value, reader: &mut RuleReader<'_>) {

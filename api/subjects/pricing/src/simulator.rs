@@ -37,7 +37,7 @@ use schemars::{JsonSchema, Schema};
 use serde::Deserialize;
 use serde_json::{Value, value::RawValue};
 
-use crate::{promotions::read_promotion, quotes::quote_reply};
+use crate::{conditions::check_sees_people, promotions::read_promotion, quotes::quote_reply};
 
 /// Maximum number of promotions in one request.
 const SIMULATED_PROMOTIONS_MAX: usize = 200;
@@ -101,6 +101,12 @@ async fn simulate(mut call: Call) -> ApiResult<Reply> {
     let mut check = Check::default();
     let purchase = call.purchase(&mut check, "", parse::<PurchaseBody>(&without_simulation_fields(&bytes)?)?);
     let at = check.value("/at", given.at.clone());
+
+    let mut drafts = given.promotions.iter().flatten().chain(&given.draft);
+    let has_real_customer = purchase.as_ref().is_some_and(|purchase| purchase.account.is_some());
+    if has_real_customer && drafts.any(|draft| draft["condition"].is_string()) {
+        check_sees_people(&call)?;
+    }
 
     let (shop, view) = (&call.api.shop, call.view(Reading::One).await?);
     let stored = shop.rules()?;

@@ -91,8 +91,14 @@ impl<'a> Worksheet<'a> {
 
     fn open_lines(&self, offer: &ActiveOffer) -> Result<Vec<usize>, Obstacle<'a>> {
         let promotion = &*offer.promotion;
+        let selected = promotion.condition.as_ref().map(|own| self.availability.selects(own, self.basket, &self.bill));
+        if selected.as_ref().is_some_and(|lines| !lines.contains(&true)) {
+            return Err(RejectionReason::Condition.into());
+        }
+
         let is_offered = |line: &usize| {
             self.basket.agreed.as_ref().is_none_or(|agreed| agreed.lines[*line].offers.contains(&offer.id))
+                && selected.as_ref().is_none_or(|lines| lines[*line])
         };
         let (mut open, mut first_closed) = (Vec::new(), None);
         for line in (0..self.basket.lines.len()).filter(is_offered) {

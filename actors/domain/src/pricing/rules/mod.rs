@@ -1,5 +1,6 @@
 //! The documents from which prices are calculated, and the checks that they must pass to be stored.
 
+pub mod checkout_rule;
 pub mod coupon;
 pub mod coupon_batch;
 pub mod faults;

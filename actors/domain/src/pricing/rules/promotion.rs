@@ -8,12 +8,13 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::{
+    checkout_rule::CONDITION_CHARS_MAX,
     scope::PromotionScope,
     status::{RuleStatus, RuleWindow},
 };
 use crate::{
     catalogue::{LIST_CUSTOMERS_MAX, LIST_PRICES_MAX},
-    document::{AUDIT_LEVEL, DocumentBody, DocumentKind, DocumentList, ListKey, NoAction, SELLING_LEVEL},
+    document::{AUDIT_LEVEL, DocumentBody, DocumentKind, DocumentList, ListKey, NoAction, SELLING_LEVEL, TERMS_LEVEL},
     form,
     id::{SkuId, Uid, as_text},
     json_text::currency_text,
@@ -320,6 +321,10 @@ pub struct Promotion {
     /// limits.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub released_on_cancel: Option<bool>,
+    /// It applies only if this is true. A condition that names `line` selects the lines.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = CONDITION_CHARS_MAX), transform = form::example("customer.is_new"))]
+    pub condition: Option<String>,
 }
 
 impl Promotion {
@@ -372,6 +377,7 @@ impl Promotion {
             unit_min_minor: None,
             except_components: None,
             released_on_cancel: None,
+            condition: None,
         }
     }
 
@@ -415,6 +421,7 @@ impl Promotion {
             .iter()
             .any(Option::is_some)
             || !self.prices.is_empty()
+            || self.condition.as_ref().is_some_and(|condition| condition.contains("_minor"))
             || self.gifts.iter().any(|gift| gift.value_minor.is_some())
             || self.tiers.iter().any(|tier| tier.min_minor.or(tier.off_minor).is_some())
     }
@@ -468,6 +475,7 @@ impl DocumentBody for Promotion {
             ("except_components", AUDIT_LEVEL),
             ("released_on_cancel", AUDIT_LEVEL),
             ("gifts/value_minor", AUDIT_LEVEL),
+            ("condition", TERMS_LEVEL),
         ],
         personal_data: None,
     };

@@ -6,6 +6,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
+    checkout_rule::CONDITION_CHARS_MAX,
     faults::CheckedRule,
     place::{canonical_place, country_of_region, is_country, place_codes},
     postcode::{bounds, closeness, is_postcode_pattern, postcode_matches, sort_key},
@@ -309,6 +310,10 @@ pub struct ShippingMethod {
     /// Whether buyers collect the goods. A tax policy then taxes them at the shop's place, whatever the address.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub pick_up: bool,
+    /// It is offered only if this is true. If the condition names `line`, all lines must match.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = CONDITION_CHARS_MAX), transform = form::example("cart.weight_g <= 2000"))]
+    pub condition: Option<String>,
 }
 
 fn manual_carrier() -> String {
@@ -334,7 +339,7 @@ impl DocumentBody for ShippingMethod {
         read_permission: Permission::SettingsRead,
         audit_topic: AuditTopic::Prices,
         level: SELLING_LEVEL,
-        additions: &[("pick_up", TERMS_LEVEL)],
+        additions: &[("pick_up", TERMS_LEVEL), ("condition", TERMS_LEVEL)],
         personal_data: None,
     };
     type Action = NoAction;

@@ -67,6 +67,7 @@ pub enum Code {
     PurchaseCapExceeded,
     PresaleQuotaExceeded,
     PresaleMixed,
+    CheckoutRule,
     NotDeliverable,
     PaymentMethodUnavailable,
     RefundExceedsCaptured,
@@ -169,7 +170,7 @@ pub enum Code {
 
 impl Code {
     /// All codes, for the documentation and the tests.
-    pub const ALL: [Self; 89] = [
+    pub const ALL: [Self; 90] = [
         Self::ValidationFailed,
         Self::UnknownParameter,
         Self::UnknownField,
@@ -197,6 +198,7 @@ impl Code {
         Self::PurchaseCapExceeded,
         Self::PresaleQuotaExceeded,
         Self::PresaleMixed,
+        Self::CheckoutRule,
         Self::NotDeliverable,
         Self::PaymentMethodUnavailable,
         Self::RefundExceedsCaptured,
@@ -291,6 +293,7 @@ impl Code {
             Self::PurchaseCapExceeded => (409, "PURCHASE_CAP_EXCEEDED", "The purchase limit is reached"),
             Self::PresaleQuotaExceeded => (409, "PRESALE_QUOTA_EXCEEDED", "The presale is sold out"),
             Self::PresaleMixed => (409, "PRESALE_MIXED", "A presale must be ordered separately"),
+            Self::CheckoutRule => (409, "CHECKOUT_RULE", "A rule of the shop rejects the order"),
             Self::NotDeliverable => (409, "NOT_DELIVERABLE", "The order cannot be shipped to this address"),
             Self::PaymentMethodUnavailable => {
                 (409, "PAYMENT_METHOD_UNAVAILABLE", "This payment method is not available")

@@ -129,7 +129,11 @@ pub async fn prepare_choices(call: &Call, choices: &mut Vec<CartChoice>) -> ApiR
     choices.retain(|choice| has_policy || !matches!(choice, CartChoice::Billing(_)));
     for choice in choices {
         match choice {
-            CartChoice::Destination(Some(area)) if !has_policy && !has_postcode_zones => area.postal_code = None,
+            CartChoice::Destination(Some(area))
+                if !has_policy && !has_postcode_zones && !rules.conditions.reads_postcode =>
+            {
+                area.postal_code = None
+            }
             CartChoice::ConfirmedExceptions(_) => call.require_level(TERMS_LEVEL)?,
             CartChoice::Billing(Some(billing)) => {
                 Box::pin(verify(call, billing.vat_id.as_deref())).await;

@@ -145,9 +145,17 @@ struct UnavailablePaymentMethod {
     /// The units of this SKU that can be ordered with this method.
     #[serde(skip_serializing_if = "Option::is_none")]
     quantity_max: Option<u64>,
+    /// With `CHECKOUT_RULE`, the merchant's reason in the buyer's language.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    message: Option<String>,
 }
 
-fn show_obstacle(obstacle: MethodObstacle, provider: PaymentMethod, priced: &CartQuote) -> UnavailablePaymentMethod {
+fn show_obstacle(
+    obstacle: MethodObstacle,
+    provider: PaymentMethod,
+    priced: &CartQuote,
+    message: Option<String>,
+) -> UnavailablePaymentMethod {
     // A huge quantity, which another limit refuses, must not disclose the stock.
     let quote = priced.quote.as_ref().filter(|quote| quote.exceeded.is_empty());
     let limit = quote.and_then(|quote| quote.unpaid_limit).filter(|_| obstacle == MethodObstacle::UnpaidStock);
@@ -159,6 +167,7 @@ fn show_obstacle(obstacle: MethodObstacle, provider: PaymentMethod, priced: &Car
         minimum: if let MethodObstacle::BelowMinimum(minimum) = obstacle { Some(minimum.into()) } else { None },
         sku_id: limit.map(|(sku, _)| Text(sku)),
         quantity_max: limit.map(|(_, units)| units),
+        message,
     }
 }
 
@@ -199,7 +208,14 @@ pub fn show_priced(call: &Call, prices: CartPrices, stored: StoredCart, success:
                 .push(own.shown_in(buyer_language(call)?.as_ref().map_or("", |language| language.tag())));
         }
         match case.and_then(|case| rules.checkout.obstacle(method, &case)) {
-            Some(obstacle) => unavailable_payment_methods.push(show_obstacle(obstacle, method, &priced)),
+            Some(obstacle) => {
+                let language = buyer_language(call)?;
+                let message = case.as_ref().and_then(|case| case.rule_against(method)).map(|rule| {
+                    let own = language.and_then(|language| rule.translations.get(language.tag()));
+                    own.map_or(&rule.message, |own| &own.message).clone()
+                });
+                unavailable_payment_methods.push(show_obstacle(obstacle, method, &priced, message));
+            }
             None => payment_methods.push(method),
         }
     }

@@ -1,0 +1,194 @@
+//! The names that expressions can read, and the places in which each has a value.
+
+use agora_domain::fields::{FieldOwner, FieldType, OwnField, OwnFields};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
+pub enum ConditionPlace {
+    CheckoutRule,
+    ShippingMethod,
+    Promotion,
+    OrderField,
+    LineField,
+    Surcharge,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+#[schemars(inline)]
+pub enum DatumType {
+    Boolean,
+    Integer,
+    Text,
+    List,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum VariableGroup {
+    Goods,
+    LineValues,
+    Line,
+    Cart,
+    Bill,
+    Customer,
+    Address,
+    /// A cart may lack these parts of the address, so no price can depend on them.
+    Street,
+    Time,
+}
+
+impl VariableGroup {
+    pub fn places(self) -> &'static [ConditionPlace] {
+        use ConditionPlace::{CheckoutRule, LineField, OrderField, Promotion, ShippingMethod, Surcharge};
+        match self {
+            Self::Goods => &[CheckoutRule, ShippingMethod, Promotion, OrderField, LineField, Surcharge],
+            Self::LineValues => &[CheckoutRule, ShippingMethod, Promotion, OrderField, Surcharge],
+            Self::Line | Self::Cart | Self::Customer | Self::Address | Self::Time => {
+                &[CheckoutRule, ShippingMethod, Promotion, OrderField]
+            }
+            Self::Bill => &[CheckoutRule, ShippingMethod, OrderField],
+            Self::Street => &[CheckoutRule],
+        }
+    }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum VariableSource {
+    Subtotal,
+    Units,
+    Weight,
+    Currency,
+    Discounted,
+    Total,
+    Shipping,
+    IsNew,
+    IsGuest,
+    Email,
+    Level,
+    CustomerTags,
+    Country,
+    Region,
+    Postcode,
+    City,
+    Street,
+    Sku,
+    Quantity,
+    Price,
+    ProductTags,
+    Categories,
+    Date,
+    Weekday,
+    Hour,
+    Field(FieldOwner),
+}
+
+#[derive(Clone)]
+pub struct ConditionVariable {
+    pub name: String,
+    pub kind: DatumType,
+    pub group: VariableGroup,
+    pub description: String,
+    /// The values of an own field with choices.
+    pub choices: Vec<String>,
+    pub(crate) source: VariableSource,
+    /// Empty unless it is an own field.
+    pub(crate) key: String,
+}
+
+#[rustfmt::skip]
+const BUILT_IN: &[(&str, VariableSource, DatumType, VariableGroup, &str)] = {
+    use {DatumType::*, VariableGroup::*, VariableSource as Of};
+    &[
+        ("cart.subtotal_minor", Of::Subtotal, Integer, Cart, "The items before promotions, without gifts."),
+        ("cart.quantity", Of::Units, Integer, Cart, "The units of all lines."),
+        ("cart.weight_g", Of::Weight, Integer, Cart, "The weight of all lines."),
+        ("cart.currency", Of::Currency, Text, Cart, "The currency of all amounts, such as EUR."),
+        ("cart.discounted_minor", Of::Discounted, Integer, Bill, "The items after promotions and coupons."),
+        ("cart.total_minor", Of::Total, Integer, Bill, "The amount to pay, with shipping and tax."),
+        ("cart.shipping_method", Of::Shipping, Text, Bill, "The code of the shipping method."),
+        ("customer.is_new", Of::IsNew, Boolean, Customer, "Whether this is the buyer's first order."),
+        ("customer.is_guest", Of::IsGuest, Boolean, Customer, "Whether the buyer is not signed in."),
+        ("customer.verified_email", Of::Email, Text, Customer, "Empty until the customer has verified it."),
+        ("customer.level", Of::Level, Text, Customer, "The code of the customer's level."),
+        ("customer.tags", Of::CustomerTags, List, Customer, "Empty for a guest."),
+        ("address.country", Of::Country, Text, Address, "ISO 3166-1, such as GB."),
+        ("address.region", Of::Region, Text, Address, "ISO 3166-2, such as US-NY."),
+        ("address.postal_code", Of::Postcode, Text, Address, "Its letters and digits, in upper case."),
+        ("address.city", Of::City, Text, Street, "As the buyer has typed it."),
+        ("address.street", Of::Street, Text, Street, "Both lines, as the buyer has typed them."),
+        ("line.sku_id", Of::Sku, Text, Goods, "The id of the SKU."),
+        ("line.quantity", Of::Quantity, Integer, Line, "The units of the SKU in all lines."),
+        ("line.price_minor", Of::Price, Integer, Line, "One unit before promotions."),
+        ("line.product.tags", Of::ProductTags, List, Goods, "The tags of the product."),
+        ("line.product.category_ids", Of::Categories, List, Goods, "Its categories, and all above them."),
+        ("now.date", Of::Date, Text, Time, "The day in the shop's time zone, such as 2027-01-31."),
+        ("now.weekday", Of::Weekday, Integer, Time, "From 1 for Monday to 7 for Sunday."),
+        ("now.hour", Of::Hour, Integer, Time, "From 0 to 23."),
+    ]
+};
+
+/// Includes archived fields, which stored expressions may name.
+pub fn condition_variables(fields: &OwnFields) -> Vec<ConditionVariable> {
+    let built_in = BUILT_IN.iter().map(|&(name, source, kind, group, description)| ConditionVariable {
+        name: name.to_owned(),
+        kind,
+        group,
+        description: description.to_owned(),
+        choices: Vec::new(),
+        source,
+        key: String::new(),
+    });
+    built_in.chain(fields.0.values().filter_map(|field| ConditionVariable::of_field(field))).collect()
+}
+
+impl ConditionVariable {
+    /// Whether some clients that read orders do not see its value.
+    pub fn is_personal(&self) -> bool {
+        matches!(self.group, VariableGroup::Customer | VariableGroup::Street | VariableGroup::LineValues)
+            || matches!(self.source, VariableSource::Postcode | VariableSource::Field(FieldOwner::Order))
+    }
+
+    /// Whether it is read from the catalogue or the customer, and not from the order.
+    pub fn changes_after_order(&self) -> bool {
+        match self.source {
+            VariableSource::Weight => true,
+            VariableSource::Sku | VariableSource::IsNew => false,
+            _ => matches!(self.group, VariableGroup::Goods | VariableGroup::Customer),
+        }
+    }
+
+    /// Returns `value`, by which a surcharge names its own field.
+    pub fn own_value(field: &OwnField) -> Option<Self> {
+        Some(Self { name: "value".to_owned(), ..Self::of_field(field)? })
+    }
+
+    fn of_field(field: &OwnField) -> Option<Self> {
+        let (owner, group) = match field.on {
+            FieldOwner::Product => ("line.product", VariableGroup::Goods),
+            FieldOwner::Variant => ("line.variant", VariableGroup::Goods),
+            FieldOwner::Line => ("line", VariableGroup::LineValues),
+            FieldOwner::Order => ("cart", VariableGroup::Cart),
+            FieldOwner::Customer => ("customer", VariableGroup::Customer),
+            FieldOwner::Category => return None,
+        };
+        let kind = match field.kind {
+            FieldType::Boolean => DatumType::Boolean,
+            FieldType::Integer => DatumType::Integer,
+            FieldType::Text | FieldType::Date | FieldType::Choice | FieldType::Picture => DatumType::Text,
+            FieldType::Choices => DatumType::List,
+        };
+
+        Some(Self {
+            name: format!("{owner}.fields.{}", field.key),
+            kind,
+            group,
+            description: field.label.clone(),
+            choices: field.choices.clone(),
+            source: VariableSource::Field(field.on),
+            key: field.key.clone(),
+        })
+    }
+}

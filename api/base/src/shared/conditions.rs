@@ -1,0 +1,57 @@
+//! Checks the conditions and surcharges in a request.
+
+use agora_actors::conditions::{ConditionPlace, ConditionVariable, Expression, ExpressionFault, condition_variables};
+use agora_domain::{
+    check::Check,
+    fields::{FieldOwner, OwnField},
+    pricing::CONDITION_CHARS_MAX,
+};
+
+use crate::{forms::RuleReader, request::body::pointer_step, response::problem::ApiResult};
+
+/// Returns `None` only after noting an error.
+pub fn read_expression(
+    check: &mut Check,
+    at: &str,
+    source: &str,
+    place: ConditionPlace,
+    variables: &[ConditionVariable],
+) -> Option<Expression> {
+    check.long_text(format_args!("{at}"), source.to_owned(), CONDITION_CHARS_MAX)?;
+    let note = |ExpressionFault { position, reason }| {
+        check.wrong(at, "INVALID", format_args!("at character {position}: {reason}"));
+    };
+    Expression::parse(source, place, variables).map_err(note).ok()
+}
+
+/// # Errors
+/// 500 when rows cannot be read. Mistakes are reported to `reader`.
+pub fn check_condition(
+    reader: &mut RuleReader<'_>,
+    at: &str,
+    source: Option<&str>,
+    place: ConditionPlace,
+) -> ApiResult<()> {
+    if let Some(source) = source {
+        let variables = condition_variables(&reader.rows.own_fields()?);
+        read_expression(reader.check, &format!("{}{at}", reader.root), source, place, &variables);
+    }
+    Ok(())
+}
+
+/// Checks the condition and the surcharges of an own field.
+///
+/// # Errors
+/// 500 when rows cannot be read. Mistakes are reported to `reader`.
+pub fn check_field(reader: &mut RuleReader<'_>, field: &OwnField) -> ApiResult<()> {
+    let place = if field.on == FieldOwner::Order { ConditionPlace::OrderField } else { ConditionPlace::LineField };
+    check_condition(reader, "/condition", field.condition.as_deref(), place)?;
+
+    let mut variables = condition_variables(&reader.rows.own_fields()?);
+    variables.extend(ConditionVariable::own_value(field));
+    for (currency, source) in &field.surcharge {
+        let at = format!("{}/surcharge{}", reader.root, pointer_step(currency));
+        read_expression(reader.check, &at, source, ConditionPlace::Surcharge, &variables);
+    }
+    Ok(())
+}
