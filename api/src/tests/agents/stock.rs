@@ -463,3 +463,13 @@ async fn after_the_setup_unpaid_restocks_hold_at_most_half_of_a_stock() {
     stall.own("/restocks", restock(50, "bank_transfer")).await.expect(201);
     stall.own("/restocks", restock(24, "balance")).await.expect(201);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_a_checkout_rule_for_all_binds_a_restock() {
+    let stall = Stall::open().await;
+    for (applies_to, status) in [("VISITORS", 201), ("ALL", 409)] {
+        let rule = json!({"reject_if": "cart.quantity > 2", "message": "Two at most.", "applies_to": applies_to});
+        stall.post("/checkout-rules", rule).await.expect(201);
+        stall.own("/restocks", json!({"items": items(&[(&stall.sku, 3)])})).await.expect(status);
+    }
+}

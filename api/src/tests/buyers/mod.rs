@@ -2,6 +2,7 @@
 
 mod carts;
 mod checkout;
+mod conditions;
 mod contact_data;
 mod customers;
 mod exports;
