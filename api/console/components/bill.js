@@ -47,6 +47,7 @@ function whyNot({ reason, needed = 0, have = 0, by }, currency) {
     INACTIVE: t('Paused'),
     WRONG_CURRENCY: t('Is for another currency'),
     WRONG_CUSTOMER: t('Is for other buyers'),
+    CONDITION: t('Its condition is not met'),
     WRONG_REGION: t('Shipping is never free to this region'),
     NO_MATCHING_ITEM: t('Applies to none of these products'),
     EXCLUSIVE: t('Can’t be combined with {by}', { by }),

@@ -113,6 +113,7 @@ export function rejection({ code, detail, details = {} }) {
   if (detail?.startsWith('none of the orders waits for a parcel'))
     return t('Nothing can be shipped now. The items have been shipped, or wait for a refund or an after-sales decision.');
   if (detail?.startsWith('the buyer has no e-mail address')) return t('The customer has no e-mail address, or is blocked');
+  if (code === 'CHECKOUT_RULE') return details.message;
   if (code === 'PURCHASE_CAP_EXCEEDED') return t('This customer may buy only {n} more', { n: details.available });
   if (code === 'PRESALE_QUOTA_EXCEEDED') return t('The presale has only {n} left', { n: details.available });
   if (code === 'COUPON_EXHAUSTED' && details.reason === 'CUSTOMER_LIMIT') return t('Exceeds the limit per customer');

@@ -128,6 +128,7 @@ export const pages = [
   ['/staff', () => import('../pages/staff.js')],
   ['/settings', () => import('../pages/settings.js')],
   ['/settings/checkout', () => import('../pages/settings/checkout.js')],
+  ['/settings/rules', () => import('../pages/settings/checkout-rules.js')],
   ['/settings/payments', () => import('../pages/settings/payments.js')],
   ['/settings/shipping', () => import('../pages/settings/shipping.js')],
   ['/settings/aftersales', () => import('../pages/settings/aftersales.js')],

@@ -9,6 +9,7 @@ import { Check, Parsed, Select } from '../components/fields.js';
 import { Code, Count, Minor } from '../components/inputs.js';
 import { Card, Figure } from '../components/page.js';
 import { gauge, LevelsField, RulePage, ScheduleFields } from '../components/rule.js';
+import { ConditionEditor } from './conditions/editor.js';
 import { NameAndCodes, removeUnusedCodes, useCreation } from './promotion/codes.js';
 import { Conflicts } from './promotion/conflicts.js';
 import { Offer } from './promotion/offer.js';
@@ -78,6 +79,12 @@ function Form(form) {
               <${Check} ...${field('except_components', t('Also except the bundles that contain these products'))} />
             `}
             <${LevelsField} field=${field} />
+            <${ConditionEditor}
+              place="PROMOTION"
+              currency=${rule.currency}
+              ...${field('condition', t('Only if'))}
+              help=${t('With a condition, the discount appears in the cart, and not in the prices of the catalogue.')}
+            />
             ${rule.id && rule.type !== 'PRESALE' && html`
               <${Check}
                 look="switch"

@@ -11,6 +11,7 @@ import { Empty } from '../components/state.js';
 /** @param {string} reason */
 function limitLink(reason) {
   const [text, path] = {
+    CHECKOUT_RULE: [t('Checkout rules'), '/settings/rules'],
     HELD_UNPAID: [t('Unpaid orders hold the stock'), '/settings/checkout'],
     UNPAID_STOCK: [t('More units than unpaid orders may hold'), '/settings/checkout'],
     LINE_QUANTITY: [t('More units of one item than an order may have'), '/settings/checkout'],

@@ -15,7 +15,7 @@ import { EmptyCart, Failure, Loaded, Notice, link, starter, useAction } from './
 import { paymentChoice, paymentMethod } from './payment.js';
 import { methodReason, warningText } from './reasons.js';
 import { showsSavings } from './shop-rules.js';
-import { Nudge, Summary, isObstacle, warnings } from './summary.js';
+import { Nudge, Summary, isFinal, isObstacle, warnings } from './summary.js';
 
 function Cart() {
   const named = useLineNames(cart.value?.lines ?? []);
@@ -58,7 +58,7 @@ function Cart() {
           `)}
         ${obstacles.some(isOfLine) && html`<${Notice} tone="bad" text=${t('Please change or remove the marked items.')} />`}
         ${!obstacles.length && html`<${PaymentLimits} />`}
-        ${obstacles.length ? html`
+        ${obstacles.some(isFinal) ? html`
           <button class="btn" data-kind="main" data-size="l" disabled>
             ${t('Go to checkout')}
           </button>

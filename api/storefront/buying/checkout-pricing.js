@@ -17,7 +17,7 @@ export const isPricedByPostcode = country => !!shopRules.postcode_countries?.inc
 export const placeIn = ({ country, region, postal_code }) => ({
   country,
   region: new RegExp(`^${country}-[A-Z0-9]{1,3}$`).test(region) ? region : null,
-  postal_code: (isPricedByPostcode(country) && postal_code?.trim()) || undefined,
+  postal_code: ((isPricedByPostcode(country) || shopRules.judges_address) && postal_code?.trim()) || undefined,
 });
 
 /**

@@ -25,7 +25,7 @@ import { flashSalesIn, paymentChoice, paymentMethod, slowTransferText } from './
 import { isLikeTransfer } from './scenes.js';
 import { methodReason, obstacleText, warningText } from './reasons.js';
 import { shopRules } from './shop-rules.js';
-import { Summary, isObstacle, isRejected, warnings } from './summary.js';
+import { Summary, isFinal, isObstacle, isRejected, warnings } from './summary.js';
 import { VatAtCheckout } from './vat-result.js';
 
 /** Maximum number of queue tokens that the API accepts with an order. */
@@ -89,6 +89,11 @@ const SignInLink = () => html`<a href=${link('/account', { next: 'checkout' })}>
 function Contact({ form }) {
   // Limits per customer depend on the address. If this fails, placing the order reports why.
   const price = (/** @type {any} */ { target }) => target.validity.valid && changeCart({ email: target.value }).catch(() => {});
+  // An address from a draft was never typed, so the cart may lack it.
+  useLayoutEffect(() => {
+    const isRefused = ['PRICE_CHANGED', 'PAYMENT_METHOD_UNAVAILABLE', 'NOT_DELIVERABLE'].includes(form.problem?.code ?? '');
+    if (isRefused && form.values.email !== cart.value.email) changeCart({ email: form.values.email }).catch(() => {});
+  }, [form.problem]);
   return html`
     <div class="stack" data-gap="s">
       <${Text} label=${t('E-mail')} type="email" autocomplete="email" required onChange=${price} ...${form.field('email')} />
@@ -203,7 +208,7 @@ function Checkout({
   // After a rejection, the rules may no longer be those that came with the page.
   const wasRejected = useRef(false);
   wasRejected.current ||= ['PRICE_CHANGED', 'NOT_DELIVERABLE'].includes(form.problem?.code ?? '');
-  const needsRegion = region && (wasRejected.current || shopRules.tax_area || affectsPrice(region, regions, territories));
+  const needsRegion = region && (wasRejected.current || shopRules.judges_address || shopRules.tax_area || affectsPrice(region, regions, territories));
   const pricedPlace = hasPlace ? { country: address.country, region: needsRegion ? region : null, postal_code } : null;
   // VIES may have given the order another answer than the form.
   const vatRejection = useRef(/** @type {unknown} */ (null));
@@ -237,7 +242,7 @@ function Checkout({
     ...saved.map(one => ({ id: one.id, icon: 'house', title: one.address.name, note: addressText(one.address) })),
     { id: '', icon: 'plus', title: t('Another address') },
   ];
-  const isReady = quote && (payment || isFree) && !obstacle && !pricing.isBusy && (!needs_shipping || shipping_methods.length);
+  const isReady = quote && (payment || isFree) && !isFinal(obstacle) && !pricing.isBusy && (!needs_shipping || shipping_methods.length);
   // § 312j (3) BGB allows nothing else on the button than the words that oblige to pay.
   const namesTotal = quote && !language().plain_order_button;
 

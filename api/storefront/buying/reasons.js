@@ -94,9 +94,11 @@ export function explain({ code, status, details, message, isTemporary }) {
 }
 
 /** Explains why a payment method is not accepted for an order, if its reason is known. @param {any} obstacle @param {any[]} lines */
-export function methodReason({ reason, max, minimum, sku_id, quantity_max }, lines = []) {
+export function methodReason({ reason, max, minimum, sku_id, quantity_max, message, translations }, lines = []) {
   const name = lines.find(line => line.sku_id === sku_id)?.name;
   switch (reason) {
+    case 'CHECKOUT_RULE':
+      return translations?.[lang.value] ?? message;
     case 'TOTAL_ABOVE':
       return t('Only for orders up to {amount}.', { amount: money(max) });
     case 'BELOW_MINIMUM':
@@ -131,7 +133,7 @@ export function failureText(code) {
 }
 
 /** Explains a warning of a cart or a quote. An unknown code gets the server's text. @param {any} warning */
-export function warningText({ code, reason, available, limit, previous, current, detail }) {
+export function warningText({ code, reason, available, limit, previous, current, detail, message, translations }) {
   switch (reason) {
     case 'LINE_QUANTITY':
       return t('Limit {limit} per order. Please reduce the quantity, or contact the shop for more.', { limit });
@@ -168,6 +170,8 @@ export function warningText({ code, reason, available, limit, previous, current,
       return t('This item is no longer for sale.');
     case 'NOT_DELIVERABLE':
       return t('We can’t deliver to this address.');
+    case 'CHECKOUT_RULE':
+      return translations[lang.value] ?? message;
     case 'PRESALE_MIXED':
       return t('Presale items must be ordered on their own. Please remove the other items.');
     case 'CURRENCY_MISMATCH':

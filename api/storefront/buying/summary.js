@@ -18,6 +18,9 @@ const WITHIN_REACH = ['MIN_SPEND', 'MIN_QUANTITY', 'NO_MATCHING_ITEM', 'NO_EFFEC
 export const warnings = () =>
   [...cart.value.warnings, ...(cart.value.quote?.warnings ?? [])].map(one => ({ ...one.details, ...one }));
 
+/** A checkout rule disables no button, because the buyer may still meet it in the form. @param {{ code: string }} [obstacle] */
+export const isFinal = obstacle => !!obstacle && obstacle.code !== 'CHECKOUT_RULE';
+
 /** Whether the items cannot be ordered to any address. @param {{ code: string, reason?: string }} warning */
 export const isObstacle = ({ code, reason }) =>
   reason === 'SHIPPING_PAUSED' || !['PRICE_CHANGED', 'LOW_STOCK', 'NOT_DELIVERABLE'].includes(code);

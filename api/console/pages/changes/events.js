@@ -242,6 +242,7 @@ export const names = () =>
     'notifications.restock_request.reopened': t('Back-in-stock request waits again'),
     ...edits('buyers.levels', t('Customer levels')),
     ...edits('shop.checkout', t('Checkout')),
+    ...edits('shop.checkout_rule', t('Checkout rule')),
     ...edits('shop.trade_settings', t('Pricing')),
     ...edits('agent.commission_settings', t('Commission rates')),
     ...edits('shop.country', t('Country rules')),

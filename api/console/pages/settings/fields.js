@@ -14,6 +14,7 @@ import { OwnFieldInput, valueIn } from '../../components/own-field.js';
 import { Card, UnloadedCard } from '../../components/page.js';
 import { Empty } from '../../components/state.js';
 import { useShopLanguages } from '../../components/translations.js';
+import { ConditionEditor } from '../conditions/editor.js';
 import { SettingsPage } from './frame.js';
 
 /** @typedef {import('../../types').OwnField} OwnField */
@@ -186,7 +187,7 @@ function Definition({ field, form, keys }) {
     <${Select} ...${field('access', t('Who sees it'))} value=${access} options=${possible('access', accesses())} />
     ${access === 'BUYER' && html`<${Check} ...${field('required', t('Buyers must fill it in'))} />`}
     ${condition !== undefined && html`
-      <${Text} ...${field('condition', t('Ask only if'))} />
+      <${ConditionEditor} place=${surcharge ? 'LINE_FIELD' : 'ORDER_FIELD'} ...${field('condition', t('Ask only if'))} />
     `}
     ${currencies.map(currency => html`
       <${Surcharge} key=${currency} currency=${currency} ...${field(`surcharge/${currency}`, t('Surcharge per unit'))} />

@@ -41,6 +41,7 @@ const all = () => [
 const extensions = () => [
   ['/settings/fields', t('Own fields'), t('custom fields, metafields, engraving, surcharge')],
   ['/settings/apps', t('Apps'), t('own payment methods, cheque, other providers, live rates')],
+  ['/settings/rules', t('Checkout rules'), t('minimum order, conditions, restrictions')],
   ['/settings/scripts', t('Scripts'), t('Google Analytics, Meta pixel, Plausible, Baidu Tongji, chat, consent')],
   ['/settings/css', t('Own CSS'), t('style sheet, design')],
   ['/settings/front-end', t('Own front end'), t('headless, CORS, links in e-mails')],

@@ -19,6 +19,7 @@ import { Card, Pairs, UnloadedCard } from '../../components/page.js';
 import { RemoveRule, RuleBadge } from '../../components/rule.js';
 import { CarrierField } from '../../components/shipping.js';
 import { Banner } from '../../components/state.js';
+import { ConditionEditor } from '../conditions/editor.js';
 import { SettingsPage } from './frame.js';
 import { Postcodes } from './postcodes.js';
 
@@ -53,7 +54,7 @@ export default function Shipping() {
   const editMethod = old => {
     const template = old && templateOf(old);
     if (template && isFlat(template) && usersOf(template).length === 1) return editFlat({ old, template });
-    const options = templates.map(one => [one.id, nameOf(one)]);
+    const options = templates.map(one => [one.id, nameOf(one), one.currency]);
     show(html`<${EditMethod} old=${old} code=${freeCode('METHOD', methods)} templates=${options} onClose=${close} />`);
   };
   /** @param {Template} [old] */
@@ -230,8 +231,8 @@ const dayFields = (field, at) => html`
 /** @param {Binder} field */
 const nameField = field => html`<${Text} autofocus ...${field('name', t('Name'))} help=${t('Shown to buyers in the cart.')} />`;
 
-/** @param {Binder} field @param {boolean} hasStatus */
-const carrierFields = (field, hasStatus) => html`
+/** @param {Binder} field @param {boolean} hasStatus @param {string} [currency] */
+const carrierFields = (field, hasStatus, currency) => html`
   <div class="grid-2">
     <${CarrierField} ...${field('carrier', t('Carrier'))} />
     ${hasStatus && html`
@@ -248,6 +249,12 @@ const carrierFields = (field, hasStatus) => html`
     ...${field('pick_up', t('Buyers collect the goods'))}
     help=${t('With your country’s rules, they pay your own tax, wherever they live.')}
   />
+  <${ConditionEditor}
+    place="SHIPPING_METHOD"
+    currency=${currency}
+    ...${field('condition', t('Only if'))}
+    help=${t('A condition on products must be true for every item in the parcel.')}
+  />
 `;
 
 /** @param {{ old?: Method, code: string, templates: string[][], onClose: () => void }} props */
@@ -261,7 +268,7 @@ const EditMethod = ({ old, code, templates, onClose }) => html`
     ${(/** @type {Binder} */ field) => html`
       ${nameField(field)}
       <${Select} ...${field('template_id', t('Fee template'))} options=${templates} />
-      ${carrierFields(field, true)}
+      ${carrierFields(field, true, templates.find(([id]) => id === field('template_id', '').value)?.[2])}
     `}
   <//>
 `;
@@ -276,16 +283,18 @@ function EditFlatFee({ old, template, country = '*', onClose }) {
   const saved = useRef(template);
   const created = useRef(/** @type {Method | undefined} */ (undefined));
   /** @param {any} values */
-  const write = async ({ zones: [zone], pick_up, ...method }) => {
+  const write = async ({ zones: [zone], pick_up, condition, ...method }) => {
     const { regions, first_fee_minor: fee_minor, free_over_minor } = zone;
     if (!old && !created.current) {
       created.current = await send('POST', '/shipping-methods/flat', { ...method, regions, fee_minor, free_over_minor });
-      if (!zone.delivery_days && !pick_up) return;
+      if (!zone.delivery_days && !pick_up && !condition) return;
+      // It must not stay open to everybody if its condition is rejected.
+      if (condition) created.current = await saveIn('/shipping-methods')({ ...created.current, status: 'PAUSED' });
     }
 
     const { id, version } = saved.current ?? (await get(`/shipping-templates/${created.current?.template_id}`)).body;
     saved.current = await saveTemplate({ id, version, zones: [zone] });
-    await saveIn('/shipping-methods')({ ...created.current, ...method, pick_up });
+    await saveIn('/shipping-methods')({ ...created.current, status: 'ACTIVE', ...method, pick_up, condition });
   };
   const zones = template?.zones ?? [{ regions: [country], first_fee_minor: null }];
   const currency = template?.currency;
@@ -311,7 +320,7 @@ function EditFlatFee({ old, template, country = '*', onClose }) {
           </div>
           <${Regions} ...${ofZone('regions', t('Destinations'))} />
           ${dayFields(field, 0)}
-          ${carrierFields(field, !!old)}
+          ${carrierFields(field, !!old, currency)}
         `;
       }}
     <//>

@@ -1,0 +1,134 @@
+// The field for a condition: rows to click together, or the expression itself.
+
+import { useList, useResource } from '../../lib/api.js';
+import { t } from '../../lib/i18n.js';
+import { countries, placeName } from '../../lib/regions.js';
+import { may } from '../../lib/session.js';
+import { html, useState } from '../../lib/ui.js';
+import { Parsed, Segments, Select, Text } from '../../components/fields.js';
+import { Chips, Count, Minor, Optional, Rows } from '../../components/inputs.js';
+import { Loading } from '../../components/state.js';
+import { clausesFor, expressionOf, rowsOf } from './clauses.js';
+import { Trial } from './trial.js';
+
+/** @typedef {import('../../components/form.js').Bound} Bound */
+/** @typedef {import('./clauses.js').Row} Row */
+
+/** The value is null without a condition. @param {Bound & { place: string, help?: any, currency?: string }} props */
+export function ConditionEditor({ place, label, value, onInput, fault, help, currency }) {
+  const [isWriting, setWriting] = useState(false);
+  const { data, error } = useResource((!!value || isWriting) && '/conditions/variables');
+  if (value && !isWriting && !data && !error) return html`<${Loading} rows=${2} />`;
+
+  /** @type {import('./clauses.js').Variable[]} */
+  const variables = data?.data.filter((/** @type {any} */ one) => one.places.includes(place)) ?? [];
+  const clauses = clausesFor(place, variables);
+  const clicked = rowsOf(value ?? '', clauses);
+  const { rows = [], joiner = 'and' } = clicked ?? {};
+  const inputOf = (/** @type {string} */ pattern) => clauses.find(([one]) => one === pattern)?.[2];
+  const isEmpty = (/** @type {Row} */ row) => !!inputOf(row.pattern) && row.value === null;
+  const setRows = (/** @type {Row[]} */ next) => onInput(expressionOf(next, joiner));
+
+  /** @param {string} text */
+  const write = text => {
+    setWriting(true);
+    onInput(text || null);
+  };
+
+  /** @param {number} at */
+  const rowAt = at => {
+    const row = rows[at];
+    const input = inputOf(row.pattern);
+    const choose = (/** @type {string} */ pattern) =>
+      setRows(rows.with(at, { pattern, value: inputOf(pattern) === input ? row.value : null }));
+    return html`
+      <div class="clause">
+        <${Select} unseen label=${t('Condition {n}', { n: at + 1 })} value=${row.pattern} options=${clauses} onInput=${choose} />
+        ${input && html`
+          <${RowValue}
+            unseen
+            ...${{ input, currency }}
+            label=${t('Value {n}', { n: at + 1 })}
+            value=${row.value}
+            fault=${fault && isEmpty(row) ? t('Fill this in') : undefined}
+            onInput=${(/** @type {unknown} */ next) => setRows(rows.with(at, { ...row, value: next }))}
+          />
+        `}
+      </div>
+    `;
+  };
+
+  return html`
+    <div class="stack">
+      ${clicked && !isWriting ? html`
+        <${Rows}
+          label=${label}
+          help=${!!value && help}
+          fault=${!rows.some(isEmpty) && fault}
+          value=${rows}
+          onInput=${setRows}
+          add=${t('New condition')}
+          blank=${{ pattern: place === 'LINE_FIELD' ? '$ in line.product.tags' : 'customer.is_new', value: null }}>
+          ${rowAt}
+        <//>
+        ${rows.length > 1 && html`
+          <div>
+            <${Segments}
+              label=${t('Combination')}
+              value=${joiner}
+              options=${[
+                ['and', t('All must be true')],
+                ['or', t('One is enough')],
+              ]}
+              onInput=${(/** @type {string} */ next) => onInput(expressionOf(rows, next))}
+            />
+          </div>
+        `}
+      ` : html`
+        <${Text} lines=${3} spellcheck=${false} autocapitalize="none" ...${{ label, value, fault, help }} onInput=${write} />
+        <p class="small dim" translate="no">
+          ${variables.map(one => one.name).join(' · ')}
+        </p>
+      `}
+      ${clicked && (!!value || isWriting) && html`
+        <div>
+          <button type="button" class="btn" data-kind="quiet" data-size="s" onClick=${() => setWriting(!isWriting)}>
+            ${isWriting ? t('Choose from a list') : t('Write as an expression')}
+          </button>
+        </div>
+      `}
+      ${!!value && may('orders:read') && !rows.some(isEmpty) && html`<${Trial} key=${value} place=${place} condition=${value} />`}
+    </div>
+  `;
+}
+
+/** @param {Bound & { input: string | string[], currency?: string }} props */
+function RowValue({ input, currency, ...field }) {
+  /** @type {{ id: string, name: string }[]} */
+  const categories = useList(input === 'category' && '/categories/tree').data?.data ?? [];
+  if (input === 'amount') return html`<${Minor} currency=${currency} ...${field} />`;
+  if (input === 'count') return html`<${Count} ...${field} />`;
+  if (input === 'text')
+    return html`
+      <${Parsed}
+        ...${field}
+        show=${(/** @type {unknown} */ text) => String(text ?? '')}
+        read=${(/** @type {string} */ text) => text.trim() || null}
+      />
+    `;
+  if (input !== 'countries') {
+    const options = Array.isArray(input) ? input.map(one => [one, one]) : categories.map(one => [one.id, one.name]);
+    return html`<${Optional} ...${field} none=${t('Choose…')} options=${options} />`;
+  }
+
+  const chosen = field.value ?? [];
+  const add = (/** @type {string | null} */ code) => code && field.onInput([...new Set([...chosen, code])]);
+  return html`
+    <div class="field">
+      <${Optional} ...${field} value=${null} none=${t('Choose…')} options=${countries()} onInput=${add} />
+      <div class="line" data-wrap>
+        <${Chips} value=${chosen} onInput=${field.onInput} name=${placeName} />
+      </div>
+    </div>
+  `;
+}
