@@ -57,6 +57,17 @@ pub async fn configure(client: &Client) -> anyhow::Result<()> {
     let duties = json!({"withdrawal": {"days": 7, "return_days": 7, "exceptions_need_confirmation": true}});
     client.put("/api/v2/config/consumer-rules", "demo-consumer-rules", &duties).await?;
 
+    let rules = [
+        json!({"reject_if": "cart.weight_g > 500000", "message": "For more than 500 kg, please ask us for an offer."}),
+        json!({
+            "reject_if": "'refused-parcel' in customer.tags", "payment_methods": ["cash_on_delivery"],
+            "message": "After a refused parcel, please pay in advance.",
+        }),
+    ];
+    for (row, rule) in rules.iter().enumerate() {
+        client.post("/api/v2/checkout-rules", &format!("demo-checkout-rule-{row}"), rule).await?.id()?;
+    }
+
     let days = |min: u16, max: u16| json!({"min": min, "max": max});
     let standard = json!([
         {"regions": ["CN"], "first": 1, "first_fee_minor": 1_200, "free_over_minor": 19_900, "delivery_days": days(2, 4)},
