@@ -15,7 +15,8 @@ use std::sync::{
 
 use agora_domain::{
     Account, Change, Claim, Document, Entity, Kind, Order, OrderId, Quota, Rejection, Sku, SkuId,
-    document::CodedRefusal, invoices::BillingDetails, ledger::Leg, people::Requester, transaction::Outcome,
+    document::CodedRefusal, invoices::BillingDetails, ledger::Leg, people::Requester, purchase::PurchaseExtras,
+    transaction::Outcome,
 };
 use agora_raft::BoxFuture;
 use agora_storage::rows::Rows;
@@ -152,6 +153,8 @@ pub struct Checkout<'a> {
     pub requester: &'a Requester,
     /// The billing data of the order that the command places, on which its tax can depend.
     pub billing: Option<&'a BillingDetails>,
+    /// Empty, or one for each purchase of the command.
+    pub extras: &'a [Arc<PurchaseExtras>],
     /// Current log time.
     pub now_ms: i64,
     pub ids: &'a IdMaker,

@@ -183,6 +183,7 @@ impl Leader {
             turnstile: &self.turnstile,
             is_repeated: false.into(),
             billing: command.billing(),
+            extras: command.extras(),
         };
         let undecided = |undecided| match undecided {
             Undecided::Stale => WriteError::NoLeader,

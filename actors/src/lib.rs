@@ -106,7 +106,7 @@ pub use leader_services::LeaderService;
 pub use metrics::ShopMetrics;
 pub use quote::{
     CartQuote, ConditionTrial, GuestPricing, ListedVariant, Quote, QuoteOptions, Simulation, TrialFindings,
-    VariantOffer, purchase_of, shown_prices,
+    VariantOffer, extras_of, purchase_of, shown_prices,
 };
 pub use read::{CaseError, FeedItem, FeedSlice, Movement, OrderFilter, ReadView, RowPage, StoredEntity};
 pub use request::{Consistency, ReadError, WriteError, WriteRequest, Written};

@@ -44,7 +44,7 @@ fn measure(bencher: Bencher, rules: &PricingRules, lines: u128, applied: u128) {
 
 fn article(sku: SkuId) -> Article {
     let facts = ArticleFacts { categories: vec![Uid(sku.0.0 % CATEGORIES)], weight_g: 250, ..ArticleFacts::default() };
-    Article { sku, own_price: Money::new(19_900, Currency::CNY), facts: Arc::new(facts) }
+    Article { sku, own_price: Money::new(19_900, Currency::CNY), facts: Arc::new(facts), entries: Vec::new() }
 }
 
 struct Plenty;

@@ -3,7 +3,7 @@
 //! A node that receives a request sends it to the leader as a command. The API has already checked
 //! its form (lengths, signs, counts); the entities decide whether it can be granted.
 
-use std::borrow::Cow;
+use std::{borrow::Cow, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 
@@ -15,14 +15,14 @@ use crate::{
     annotation::AnnotationChange,
     buyers::BuyerRequest,
     coupon_request::CouponRequest,
-    document::{AUDIT_LEVEL, DocumentRequest, kinds::required_level},
+    document::{AUDIT_LEVEL, DocumentRequest, TERMS_LEVEL, kinds::required_level},
     fulfilment::ShipmentRequest,
     id::{AccountId, OrderId, SkuId, Uid},
     invoices::BillingDetails,
     money::Money,
     order::{OrderAction, PaymentMethod, Provider, ShippingDetails},
     payments::{PaymentCommand, ReconciliationRequest, RefundRequest, ReversalRequest},
-    purchase::{Purchase, PurchaseRequest},
+    purchase::{Purchase, PurchaseExtras, PurchaseRequest},
     rule_request::RuleRequest,
     stock::{ReservationRequest, StockRequest, TransferCommand},
 };
@@ -72,6 +72,7 @@ impl TryFrom<Purchase> for PlaceOrder {
                 manual: None,
                 taxed_by: None,
                 cart_email: None,
+                extras: None,
             } if queue_passes.is_empty() => {
                 Ok(Self { account, items, coupon_codes, hold_balance: method.is_some(), note })
             }
@@ -207,9 +208,33 @@ pub enum Command {
         command: Box<Self>,
         details: Box<BillingDetails>,
     },
+    /// Decides `command` with the extras of each of its purchases. Created by [`Command::extended`].
+    Extended {
+        command: Box<Self>,
+        extras: Vec<Arc<PurchaseExtras>>,
+    },
 }
 
 impl Command {
+    /// Adds the extras of its purchases, if any has some. Billing data and annotations are added afterwards.
+    #[must_use]
+    pub fn extended(self, extras: &[Option<Arc<PurchaseExtras>>]) -> Self {
+        if extras.iter().all(Option::is_none) {
+            return self;
+        }
+        Self::Extended {
+            command: Box::new(self),
+            extras: extras.iter().cloned().map(Option::unwrap_or_default).collect(),
+        }
+    }
+
+    pub fn extras(&self) -> &[Arc<PurchaseExtras>] {
+        if let Self::Annotated { command, .. } | Self::Billed { command, .. } = self {
+            return command.extras();
+        }
+        if let Self::Extended { extras, .. } = self { extras } else { &[] }
+    }
+
     /// Returns the billing data of the order that it places.
     pub fn billing(&self) -> Option<&BillingDetails> {
         let inner = if let Self::Annotated { command, .. } = self { &**command } else { self };
@@ -259,6 +284,7 @@ impl Command {
             Self::Documents(requests) => requests.iter().map(required_level).fold(AUDIT_LEVEL, u32::max),
             Self::ListSku { .. } | Self::Annotate { .. } | Self::Team(_) | Self::AgentStock(_) => AUDIT_LEVEL,
             Self::Annotated { command, .. } | Self::Billed { command, .. } => command.required_level().max(AUDIT_LEVEL),
+            Self::Extended { command, .. } => command.required_level().max(TERMS_LEVEL),
             // These can be decided at the first level, see [`Self::at_level`].
             Self::CreateSku { .. }
             | Self::ChangeSku { .. }
@@ -318,6 +344,7 @@ impl Command {
             | Self::Documents(_)
             | Self::Team(_)
             | Self::Billed { .. }
+            | Self::Extended { .. }
             | Self::Annotate { .. }
             | Self::Annotated { .. } => Cow::Borrowed(self),
         }

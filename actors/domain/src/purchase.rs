@@ -6,15 +6,17 @@
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 
 use crate::{
     address::Address,
     annotation::AnnotationChange,
-    document::{AUDIT_LEVEL, FULFILMENT_LEVEL, SELLING_LEVEL, TERMS_LEVEL},
+    document::{AUDIT_LEVEL, CodedRefusal, FULFILMENT_LEVEL, RefusalCode, SELLING_LEVEL, TERMS_LEVEL},
+    fields::{FieldValues, values_of},
     id::{AccountId, OrderId, SkuId, Uid},
     invoices::BillingDetails,
     money::{Currency, Money},
-    order::PaymentMethod,
+    order::{Order, PaymentMethod},
     pricing::ManualTerms,
     rejection::Rejection,
     sku::QUANTITY_UNITS_MAX,
@@ -45,7 +47,7 @@ pub struct QueuePass {
 pub struct Purchase {
     /// `None` only in a quote for an unknown buyer.
     pub account: Option<AccountId>,
-    /// SKUs and quantities. A SKU that is listed twice becomes one line.
+    /// SKUs and quantities. A SKU that is listed twice becomes one line, unless the items have values.
     pub items: Vec<(SkuId, u32)>,
     pub coupon_codes: Vec<String>,
     pub destination: Option<Destination>,
@@ -66,6 +68,57 @@ pub struct Purchase {
     /// The address in a guest's cart, so that its quote judges a first order as the checkout will.
     #[serde(skip)]
     pub cart_email: Option<String>,
+    /// No part of the encoded purchase: [`crate::Command::Extended`] carries them.
+    #[serde(skip)]
+    pub extras: Option<Arc<PurchaseExtras>>,
+}
+
+/// The values of a purchase's own fields.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct PurchaseExtras {
+    /// The values of the order's own fields.
+    pub fields: FieldValues,
+    /// Empty, or the values of each item. In an edit, `None` keeps those that its SKU has.
+    pub items: Vec<Option<FieldValues>>,
+}
+
+impl PurchaseExtras {
+    /// Returns `None` without any values.
+    pub fn of(fields: FieldValues, mut items: Vec<Option<FieldValues>>) -> Option<Arc<Self>> {
+        if items.iter().all(Option::is_none) {
+            items.clear();
+        }
+        let has_values = !fields.is_empty() || !items.is_empty();
+        has_values.then(|| Arc::new(Self { fields, items }))
+    }
+
+    /// Completes the extras of an addition to an order.
+    pub fn for_addition(given: Option<&Arc<Self>>, order: &Order) -> Self {
+        Self { fields: values_of(order.order_fields()), ..given.map(|given| Self::clone(given)).unwrap_or_default() }
+    }
+
+    /// Completes the extras of an edit, so that a client that knows no own fields keeps their values.
+    ///
+    /// # Errors
+    /// An item names no values, and the order has its SKU with different ones.
+    pub fn for_edit(given: Option<&Arc<Self>>, order: &Order, items: &[(SkuId, u32)]) -> Result<Self, CodedRefusal> {
+        let mut extras = Self::for_addition(given, order);
+        if order.fields().is_none() {
+            return Ok(extras);
+        }
+
+        extras.items.resize(items.len(), None);
+        for (values, (sku, _)) in extras.items.iter_mut().zip(items).filter(|(values, _)| values.is_none()) {
+            let mut sold = order.lines_of(*sku).map(|(id, _)| values_of(order.line_fields(id as usize - 1)));
+            *values = sold.next();
+            if sold.any(|other| values.as_ref() != Some(&other)) {
+                let detail = format!("{sku} is in several lines with different values: send the fields of each item");
+                let details = json!({"reason": "AMBIGUOUS", "sku_id": sku.to_string()});
+                return Err(CodedRefusal::new(RefusalCode::FieldInvalid, detail, &details));
+            }
+        }
+        Ok(extras)
+    }
 }
 
 /// The source of the buyer's billing address and VAT id.
@@ -86,6 +139,12 @@ impl From<BillingDetails> for TaxedBy {
 }
 
 impl Purchase {
+    /// Returns the values of the item at a position.
+    pub fn values_at(&self, position: usize) -> &FieldValues {
+        static NONE: FieldValues = FieldValues::new();
+        self.extras.as_ref().and_then(|extras| extras.items.get(position)?.as_ref()).unwrap_or(&NONE)
+    }
+
     /// Returns the flash sales to which the buyer is admitted at a time.
     pub fn admitted(&self, now_ms: i64) -> Vec<Uid> {
         let is_valid =

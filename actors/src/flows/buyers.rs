@@ -107,13 +107,14 @@ fn line_price(
     if !view.is_for_sale(&sku, true)? {
         return Ok(None);
     }
-    cart.set_line(CartLine { sku_id, quantity, seen_price: sku.terms.price.into() });
+    let line = CartLine::new(sku_id, quantity, sku.terms.price.into());
+    cart.set_line(line.clone());
 
     let rules = checkout.applied_rules()?;
     let item = |sku| checkout.hosts.items.get(checkout.reign, sku, || ReadView::of(checkout.rows.as_ref()));
     let options = QuoteOptions { now_ms, simulation: None, for_visitor: true };
     let priced = CartQuote::new(&Supply::new(&view, &rules, &OwnChanges::default(), &item), &cart, &options)?;
-    Ok(Some(priced.unit_price(sku_id).unwrap_or(sku.terms.price).into()))
+    Ok(Some(priced.unit_price(&line).unwrap_or(sku.terms.price).into()))
 }
 
 async fn merge(checkout: &Checkout<'_>, from: Uid, into: Uid) -> FlowResult<Decided> {

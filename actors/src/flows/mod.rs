@@ -107,6 +107,7 @@ impl Checkout<'_> {
         } else {
             (command, None)
         };
+        let command = if let Command::Extended { command, .. } = command { &**command } else { command };
         let annotated = |round| async move {
             let mut decided = flow(self, command, round).await?;
             if let (Some(details), &Outcome::Order(order)) = (billing, &decided.outcome) {
@@ -251,6 +252,7 @@ async fn flow(checkout: &Checkout<'_>, command: &Command, round: Round) -> FlowR
         Command::Documents(requests) => Box::pin(documents::together(checkout, requests)).await,
         Command::Annotate { object, change } => Box::pin(annotations::request(checkout, *object, change)).await,
         Command::Team(request) => Box::pin(agents::tree::request(checkout, request)).await,
+        Command::Extended { .. } => Err(document_grants::failed("a command has extras twice".to_owned())),
         Command::Billed { .. } => Err(document_grants::failed("a command has billing data twice".to_owned())),
         Command::Annotated { .. } => Err(document_grants::failed("a command is annotated twice".to_owned())),
     }

@@ -10,7 +10,7 @@ use agora_domain::{
     invoices::OrderBilling,
     order::{Part, PaymentMethod},
     pricing::{Article, ManualTerms, PricingRules, Promotion, PromotionType, TaxFlag},
-    purchase::{Destination, NamedAgent, OrderAddition, Purchase, TaxedBy},
+    purchase::{Destination, NamedAgent, OrderAddition, Purchase, PurchaseExtras, TaxedBy},
     transaction::Outcome,
 };
 use serde_json::json;
@@ -39,13 +39,19 @@ pub(super) async fn add(checkout: &Checkout<'_>, present: &ShopRules, addition: 
     let mut decided = Decided::nothing(Outcome::None, 0);
     let seller = first.agents().and_then(|agents| agents.levels.first()).map(|level| NamedAgent::Seller(level.agent));
     let agent = first.restock_of().map(NamedAgent::Restock).or(seller);
-    let id = place(checkout, &rules, &purchase_of(&first, addition, present), agent, &mut decided).await?;
+    let extras = Some(Arc::new(PurchaseExtras::for_addition(checkout.extras.first(), &first)));
+    let purchase = Purchase { extras, ..purchase_of(&first, addition, present) };
+    let id = place(checkout, &rules, &purchase, agent, &mut decided).await?;
     decided.outcome = Outcome::Order(id);
     for change in &mut decided.changes {
         if let Change::Order(_, OrderEvent::PlacedWithParts { parts, .. }) = change {
             check_cash(checkout, present, &first, Part::bill_in(parts).map_or(0, |bill| bill.grand_total().minor))?;
             check_tax_maximum(checkout, &first, parts)?;
             parts.push(Part::AddsTo(first.id));
+
+            let values = parts.iter().find_map(Part::as_fields).map(|fields| fields.lines.clone()).unwrap_or_default();
+            parts.retain(|part| part.as_fields().is_none());
+            parts.extend(Part::fields(first.order_fields().to_vec(), values));
         }
     }
 

@@ -7,7 +7,7 @@ use agora_domain::{
     AccountCommand, Change, Entity, Kind, Money, Order, OrderCommand, OrderStatus, Rejection, SkuId,
     document::{CodedRefusal, RefusalCode, TERMS_LEVEL},
     order::{Part, PaymentMethod},
-    purchase::{Destination, OrderEdit, Purchase, TaxedBy},
+    purchase::{Destination, OrderEdit, Purchase, PurchaseExtras, TaxedBy},
     quota::QuotaKey,
     shop::CheckoutSettings,
     stock::{SkuPolicies, units_of},
@@ -75,7 +75,9 @@ pub(super) async fn edit(
             EditTerms::Agreed => TaxedBy::Order(id),
             EditTerms::Current => TaxedBy::Repriced(id),
         };
-        let purchase = Purchase { taxed_by: Some(taxed_by), ..edited(&order, edit) };
+        let extras = PurchaseExtras::for_edit(checkout.extras.first(), &order, &edit.items);
+        let extras = Some(Arc::new(extras.map_err(|refusal| Halt::Refuse(refusal.into(), view.index()))?));
+        let purchase = Purchase { taxed_by: Some(taxed_by), extras, ..edited(&order, edit) };
         let quote = checked_quote(checkout, &view, &rules, &purchase, &own, admitted, order.restock_of().is_some())?;
         check_cash_on_delivery(&view, &rules, &order, &quote)?;
         check_place_of_additions(&view, &rules, &order, &quote)?;
@@ -88,6 +90,7 @@ pub(super) async fn edit(
     if terms == EditTerms::Agreed && is_same_delivery(&order, &quote) {
         quote.delivery_days = quote.delivery_days.and(order.delivery_days());
     }
+    quote.order_fields = order.order_fields().to_vec();
     let kept = quote.dates.take().map(Arc::new).map(Part::KeptTerms);
 
     let mut decided = Decided::nothing(Outcome::Order(id), 0);

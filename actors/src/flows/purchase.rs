@@ -82,6 +82,7 @@ pub(super) async fn place_orders(checkout: &Checkout<'_>, batch: &[PlaceOrder], 
 fn needs_rules(checkout: &Checkout<'_>, rules: &ShopRules, order: &PlaceOrder) -> bool {
     let is_affected = !rules.pricing.have_no_effect_at(checkout.now_ms)
         || checkout.requester.actor.is_buyer()
+        || !checkout.extras.is_empty()
         || (rules.agents.enabled && has_agent(checkout, order.account))
         || rules.conditions.binds_programs
         || order.items.iter().any(|(sku, _)| rules.policies.contains_key(sku))
@@ -124,6 +125,9 @@ pub(super) async fn place_many(
     let mut own = OwnChanges::default();
     let mut items: Vec<Result<OrderId, Rejection>> = Vec::with_capacity(purchases.len());
     for (row, purchase) in purchases.iter().enumerate() {
+        let extended =
+            checkout.extras.get(row).map(|own| Purchase { extras: Some(Arc::clone(own)), ..purchase.clone() });
+        let purchase = extended.as_ref().unwrap_or(purchase);
         let before = decided.changes.len();
         let change = changes.get(row).filter(|change| change.is_stored());
         let earlier = changes.iter().zip(&items);
@@ -273,7 +277,12 @@ fn is_plain(quote: &Quote, holdings: &Holdings) -> bool {
         let reserved: BTreeMap<_, _> = quote.lines.iter().map(|line| (line.sku, line.quantity)).collect();
         Holdings { reserved: reserved.into_iter().collect(), ..Holdings::default() }
     };
-    quote.priced.bill.is_plain() && quote.priced.tax.is_none() && quote.address.is_none() && *holdings == of_lines()
+    let has_values = !quote.order_fields.is_empty() || !quote.priced.fields.is_empty();
+    !has_values
+        && quote.priced.bill.is_plain()
+        && quote.priced.tax.is_none()
+        && quote.address.is_none()
+        && *holdings == of_lines()
 }
 
 pub(super) fn parts(checkout: &Checkout<'_>, quote: Quote, holdings: Holdings) -> impl Iterator<Item = Part> + use<> {
@@ -291,6 +300,7 @@ pub(super) fn parts(checkout: &Checkout<'_>, quote: Quote, holdings: Holdings) -
         .chain(quote.priced.tax.map(Arc::new).map(Part::Tax))
         .chain(terms.map(Arc::new).map(Part::PromotionTerms))
         .chain(quote.delivery_days.map(Part::DeliveryDays))
+        .chain(Part::fields(quote.order_fields, quote.priced.fields))
         .chain(quote.address.map(Box::new).map(Part::Address))
 }
 

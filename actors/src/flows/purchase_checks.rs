@@ -1,5 +1,7 @@
 //! The findings of a quote that reject an order, in order of precedence.
 
+use std::borrow::Cow;
+
 use agora_domain::{
     Rejection, Uid,
     document::{CodedRefusal, DocumentId, RefusalCode},
@@ -27,9 +29,14 @@ pub(super) fn checked_quote(
     admitted: Vec<Uid>,
     is_restock: bool,
 ) -> FlowResult<Quote> {
-    let billed =
-        checkout.billing.map(|details| Purchase { taxed_by: Some(details.clone().into()), ..purchase.clone() });
-    let purchase = billed.as_ref().unwrap_or(purchase);
+    let mut purchase = Cow::Borrowed(purchase);
+    if let Some(details) = checkout.billing {
+        purchase.to_mut().taxed_by = Some(details.clone().into());
+    }
+    if purchase.extras.is_none() && !checkout.extras.is_empty() {
+        purchase.to_mut().extras = checkout.extras.first().cloned();
+    }
+    let purchase = &*purchase;
 
     let item = |sku| checkout.hosts.items.get(checkout.reign, sku, || ReadView::of(checkout.rows.as_ref()));
     let for_visitor = checkout.requester.actor.is_buyer();
@@ -52,6 +59,9 @@ pub(super) fn checked_quote(
             .shipping(quote.shipped)
             .check_request(purchase.shipping_method.is_some(), quote.address.as_ref());
         checked.map_err(|refusal| Halt::Refuse(refusal.into(), view.index()))?;
+        if !is_restock && let Some(refusal) = rules.refusal_at_checkout(&quote.unasked_fields, &quote.order_fields) {
+            return Err(Halt::Refuse(refusal.into(), view.index()));
+        }
     }
     check(rules, purchase, &quote).map_err(|rejection| Halt::Refuse(rejection, view.index()))?;
     Ok(quote)

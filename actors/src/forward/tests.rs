@@ -182,7 +182,8 @@ fn requests() -> impl Iterator<Item = Forwarded> {
         .chain(billing::commands())
         .chain(order_terms::commands())
         .chain(carts::commands())
-        .chain([order_terms::tax_correction()]);
+        .chain([order_terms::tax_correction()])
+        .chain(order_terms::own_fields());
     commands().into_iter().chain(later).map(move |command| Forwarded {
         key,
         trace: 0xfeed,

@@ -12,7 +12,7 @@ use agora_domain::{
     address::Address,
     buyers::Customer,
     country::iso_code,
-    fields::{FieldOwner, FieldValues},
+    fields::{FieldEntry, FieldOwner, FieldValues, values_of},
     pricing::{Bill, canonical_place, normal_postcode, region_by_postcode},
     purchase::{Purchase, TaxedBy},
 };
@@ -25,7 +25,7 @@ use crate::conditions::{
 };
 
 /// A purchased line, or a component of one.
-pub(super) struct JudgedLine {
+pub(super) struct JudgedLine<'a> {
     pub sku: SkuId,
     /// The SKU of the bundle, if this is a component.
     pub sold_as: SkuId,
@@ -33,17 +33,26 @@ pub(super) struct JudgedLine {
     /// The units in one of `quantity`.
     per_bundle: u32,
     price_minor: i64,
+    entries: &'a [FieldEntry],
     goods: OnceCell<Option<Arc<GoodsFacts>>>,
 }
 
-impl JudgedLine {
-    fn new(sku: SkuId, quantity: u32, price_minor: i64) -> Self {
-        Self { sku, sold_as: sku, quantity: quantity.into(), per_bundle: 1, price_minor, goods: OnceCell::new() }
+impl<'a> JudgedLine<'a> {
+    fn new(sku: SkuId, quantity: u32, price_minor: i64, entries: &'a [FieldEntry]) -> Self {
+        Self {
+            sku,
+            sold_as: sku,
+            quantity: quantity.into(),
+            per_bundle: 1,
+            price_minor,
+            entries,
+            goods: OnceCell::new(),
+        }
     }
 }
 
 pub(super) struct JudgedCart<'a> {
-    pub lines: Vec<JudgedLine>,
+    pub lines: Vec<JudgedLine<'a>>,
     /// The other orders in its parcel, which count only in sums.
     pub packed_with: Vec<Self>,
     pub address: Option<&'a Address>,
@@ -55,9 +64,10 @@ pub(super) struct JudgedCart<'a> {
 }
 
 impl<'a> JudgedCart<'a> {
-    pub fn of_bill(bill: &'a Bill, address: Option<&'a Address>) -> Self {
-        let purchased = bill.lines.iter().filter(|line| !line.gift);
-        let lines = purchased.map(|line| JudgedLine::new(line.sku, line.quantity, line.unit_price_minor));
+    pub fn of_bill(bill: &'a Bill, entries: &dyn Fn(usize) -> &'a [FieldEntry], address: Option<&'a Address>) -> Self {
+        let purchased = bill.lines.iter().enumerate().filter(|(_, line)| !line.gift);
+        let lines =
+            purchased.map(|(at, line)| JudgedLine::new(line.sku, line.quantity, line.unit_price_minor, entries(at)));
         Self {
             lines: lines.collect(),
             address,
@@ -70,10 +80,9 @@ impl<'a> JudgedCart<'a> {
     }
 
     pub fn of_order(order: &'a Order) -> Self {
-        let lines = order
-            .purchased()
-            .enumerate()
-            .map(|(at, (sku, quantity))| JudgedLine::new(sku, quantity, order.lines[at].unit_price.minor));
+        let lines = order.purchased().enumerate().map(|(at, (sku, quantity))| {
+            JudgedLine::new(sku, quantity, order.lines[at].unit_price.minor, order.line_fields(at))
+        });
         Self {
             lines: lines.collect(),
             address: order.address(),
@@ -93,7 +102,7 @@ impl<'a> JudgedCart<'a> {
         self.bill.map_or(self.total.minor, |bill| bill.items_minor() - bill.discount_minor())
     }
 
-    fn sum(&self, of_unit: impl Fn(&JudgedLine) -> i64) -> i64 {
+    fn sum(&self, of_unit: impl Fn(&JudgedLine<'_>) -> i64) -> i64 {
         let lines = self.parcel().flat_map(|part| &part.lines);
         lines.map(|line| line.quantity.saturating_mul(of_unit(line))).fold(0, i64::saturating_add)
     }
@@ -134,7 +143,7 @@ impl<'a> Judge<'a> {
             },
             agreed: agreement.map(|agreement| &agreement.order),
             now_ms: agreement.map_or(now_ms, |agreement| agreement.dates.order.time_ms),
-            values: FieldValues::new(),
+            values: purchase.extras.as_ref().map(|extras| extras.fields.clone()).unwrap_or_default(),
             customer: OnceCell::new(),
             level: OnceCell::new(),
             is_new: OnceCell::new(),
@@ -148,6 +157,7 @@ impl<'a> Judge<'a> {
         Self {
             account: Some(order.account),
             placed: Some(order.adds_to().unwrap_or(order.id)),
+            values: values_of(order.order_fields()),
             ..Self::of_purchase(supply, &Purchase::default(), order.created_ms())
         }
     }
@@ -189,7 +199,7 @@ impl<'a> Judge<'a> {
         let is_outside = |sku| {
             is_of_parcel && condition.is_about_lines() && self.read(self.supply.needs_shipping(sku)) == Some(false)
         };
-        let check = |line: &JudgedLine| {
+        let check = |line: &JudgedLine<'_>| {
             let result = self.holds(condition, cart, line);
             let is_against = result == Ok(!is_of_parcel) || result == Err(Doubt::Failed);
             (is_against && !is_outside(line.sku) && counts(line.sold_as)).then_some((line.sold_as, result.is_err()))
@@ -212,7 +222,7 @@ impl<'a> Judge<'a> {
         &self,
         condition: &Expression,
         cart: &JudgedCart<'_>,
-        line: &JudgedLine,
+        line: &JudgedLine<'_>,
     ) -> std::result::Result<bool, Doubt> {
         condition.evaluate(&|variable| self.value(variable, cart, line)).map(|value| value.is_true())
     }
@@ -221,7 +231,7 @@ impl<'a> Judge<'a> {
         &'b self,
         variable: &ConditionVariable,
         cart: &'b JudgedCart<'_>,
-        line: &'b JudgedLine,
+        line: &'b JudgedLine<'_>,
     ) -> Evaluated<'b> {
         use Datum::{Boolean, Integer, Text};
         use VariableSource as Of;
@@ -268,7 +278,9 @@ impl<'a> Judge<'a> {
                 Integer(cart.sum(|other| if other.sku == line.sold_as { line.per_bundle.into() } else { 0 }))
             }
             Of::Price => Integer(line.price_minor),
-            Of::Field(FieldOwner::Line) => Datum::of_field(None, *kind),
+            Of::Field(FieldOwner::Line) => {
+                Datum::of_field(line.entries.iter().find(|entry| entry.key == *key).map(|entry| &entry.value), *kind)
+            }
             Of::Sku | Of::ProductTags | Of::Categories | Of::Field(_) => {
                 line.goods.get_or_init(|| self.read_goods(line.sku)).as_ref().ok_or(Doubt::Waiting)?.read(variable)
             }

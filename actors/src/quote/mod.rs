@@ -10,6 +10,7 @@ mod cart;
 mod delivery;
 mod judge;
 mod listed;
+mod own_fields;
 mod shared_limits;
 mod stock;
 mod supply;
@@ -23,6 +24,7 @@ use agora_domain::{
     Currency, Money, Rejection, SELLING_LEVEL, SkuId, SkuTerms, Uid,
     address::Address,
     document::CodedRefusal,
+    fields::FieldEntry,
     media::PictureHash,
     order::{Line, TermsDates},
     pricing::{Basket, Bill, CheckoutRule, DeliveryDays, Priced, PricingRules, RuleSet, price},
@@ -40,7 +42,7 @@ pub(crate) use self::{
 };
 pub use self::{
     buyer::Simulation,
-    cart::{CartQuote, purchase_of},
+    cart::{CartQuote, extras_of, purchase_of},
     listed::{GuestPricing, ListedVariant, VariantOffer, shown_prices},
     trial::{ConditionTrial, TrialFindings},
 };
@@ -68,6 +70,8 @@ pub struct Quote {
     /// The keys of the fields of orders whose condition is not true.
     pub unasked_fields: Vec<String>,
     broken_rules: Vec<Arc<CheckoutRule>>,
+    /// The values of the order itself.
+    pub order_fields: Vec<FieldEntry>,
     pub shipped: ShippedGoods,
     pub delivery_days: Option<DeliveryDays>,
     pub(crate) address: Option<Address>,
@@ -145,13 +149,14 @@ pub(crate) fn quote(
     let (buyer, agents) = buyer::buyer(supply, purchase.account, simulation, is_restock)?;
     let address = buyer::address(supply.view, purchase)?;
     let items = summed_items(&purchase.items)?;
-    let lines = supply.articles(&items, options.for_visitor)?;
+    let mut lines = supply.articles(&items, options.for_visitor)?;
     let currency = match purchase.currency {
         Some(currency) => currency,
         None => common_currency(lines.iter().map(|(article, _)| article.own_price))?.unwrap_or(rules.set().currency),
     };
     let is_order = admitted.is_some();
     let judge = Judge::of_purchase(supply, purchase, options.now_ms);
+    let values = own_fields::enter(supply, purchase, &mut lines, currency, options, is_restock)?;
     let offer = StoredAvailability::new(
         &judge,
         address.as_ref(),
@@ -186,6 +191,7 @@ pub(crate) fn quote(
     let (priced, dates) = priced?;
     let stock::StockCheck { needs, mut shortages, mut exceeded } =
         stock::check(supply, &priced.bill, purchase.account, is_restock)?;
+    exceeded.extend(values.refusals);
     let is_own_limit = |needed: &QuotaUse| {
         needed.limit < u64::MAX && matches!(needed.quota, QuotaKey::CustomerUses(..) | QuotaKey::Purchased(..))
     };
@@ -232,6 +238,7 @@ pub(crate) fn quote(
         pictures,
         shortages,
         exceeded,
+        order_fields: values.of_order,
         unasked_fields: verdicts.unasked_fields,
         broken_rules: verdicts.broken_rules,
         shipped,

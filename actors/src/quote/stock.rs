@@ -272,8 +272,8 @@ impl Availability for StoredAvailability<'_> {
         self.buyer.and_then(|buyer| self.read(self.supply.coupons_shared(buyer, batch))).unwrap_or(0)
     }
 
-    fn selects(&self, condition: &str, _: &Basket, bill: &Bill) -> Vec<bool> {
-        let cart = JudgedCart::of_bill(bill, self.address);
+    fn selects(&self, condition: &str, basket: &Basket, bill: &Bill) -> Vec<bool> {
+        let cart = JudgedCart::of_bill(bill, &|at| basket.lines[at].0.entries.as_slice(), self.address);
         self.judge.selects(&self.supply.rules.conditions.get(condition), &cart)
     }
 

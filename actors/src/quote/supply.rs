@@ -87,7 +87,7 @@ fn article_of(sku: &Sku, policy: Option<&SkuPolicy>, item: &dyn Fn(SkuId) -> Res
         facts.handling.needs_no_shipping &= own.handling.needs_no_shipping;
         facts.components.push((component.sku_id, own.categories.clone()));
     }
-    Ok(Article { sku: sku.id, own_price: sku.terms.price, facts })
+    Ok(Article { sku: sku.id, own_price: sku.terms.price, facts, entries: Vec::new() })
 }
 
 impl ReadView {

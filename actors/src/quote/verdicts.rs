@@ -34,7 +34,7 @@ pub(super) struct Verdicts {
 }
 
 pub(super) fn priced_cart<'a>(priced: &'a Priced, address: Option<&'a Address>) -> JudgedCart<'a> {
-    JudgedCart::of_bill(&priced.bill, address)
+    JudgedCart::of_bill(&priced.bill, &|at| priced.fields.get(at).map(Vec::as_slice).unwrap_or_default(), address)
 }
 
 /// The contents and the address that a purchase or an order is to have.

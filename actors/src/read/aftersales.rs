@@ -10,6 +10,7 @@ use agora_domain::{
     },
     catalogue::Product,
     document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, ListKey, RefusalCode},
+    fields::{FieldOwner, values_of},
     id::PrefixedId,
     media::MediaFile,
     pricing::RuleSet,
@@ -167,6 +168,26 @@ impl ReadView {
         Ok(choices)
     }
 
+    /// Whether a replacement can have the values of a line: its SKU offers their fields, and at no higher surcharge.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn takes_values(&self, rules: &ShopRules, order: &Order, line: &CaseLine, new: SkuId) -> StorageResult<bool> {
+        let values = values_of(order.line_fields(line.line_id as usize - 1));
+        if values.is_empty() || new == line.sku_id {
+            return Ok(true);
+        }
+
+        let goods = [self.goods_facts(line.sku_id)?, self.goods_facts(new)?];
+        let mut fields =
+            values.keys().filter_map(|key| rules.fields.find(FieldOwner::Line, key)).filter(|field| !field.archived);
+        Ok(fields.all(|field| {
+            let [old_minor, new_minor] =
+                goods.each_ref().map(|one| rules.conditions.surcharge(field, order.total.currency, one, &values));
+            rules.conditions.asks(field, &goods[1]) && new_minor.is_some() && new_minor <= old_minor
+        }))
+    }
+
     /// Whether a SKU or one of its components has a purchase cap.
     fn has_purchase_cap(&self, sku: SkuId) -> StorageResult<bool> {
         let Some(policy) = self.content::<SkuPolicy>(sku.0)? else { return Ok(false) };
@@ -198,6 +219,15 @@ impl ReadView {
             if context.by == BUYER && !self.exchange_choices(line.sku_id, rules)?.contains(&new) {
                 let detail =
                     format!("line {} can only be exchanged for the variants that the shop offers for it", line.line_id);
+                return Err(
+                    CodedRefusal::new(RefusalCode::NotReturnable, detail, &json!({"line_id": line.line_id})).into()
+                );
+            }
+            if !self.takes_values(rules, &orders[0], line, new)? {
+                let detail = format!(
+                    "the replacement of line {} does not offer its own fields at the same price: refund it, and place a new order",
+                    line.line_id
+                );
                 return Err(
                     CodedRefusal::new(RefusalCode::NotReturnable, detail, &json!({"line_id": line.line_id})).into()
                 );

@@ -141,8 +141,9 @@ impl ReadView {
 
         let mut lost = BTreeMap::<u32, i64>::new();
         for ExchangedUnits { line_id, sku, quantity, surcharge_minor, index } in all {
-            let bought = first.lines[line_id as usize - 1].quantity;
+            let bought = first.quantity_of(first.lines[line_id as usize - 1].sku).max(1);
             let price = self.price_as_of(sku, index)?.and_then(|own| terms.price_minor(sku, own, bought));
+            let price = price.map(|minor| minor + first.field_surcharge_minor(line_id));
             let unit_minor = first.exchanged_credit_minor(line_id, price.unwrap_or(i64::MAX), surcharge_minor);
             *lost.entry(line_id).or_default() += unit_minor * i64::from(quantity);
         }
@@ -165,11 +166,16 @@ impl ReadView {
         Ok(first.lines.iter().zip(1_u32..).any(|(line, line_id)| {
             let of_line = || units.iter().filter(move |units| units.line_id == line_id);
             let may_keep = of_line().any(|units| units.fate != UnitsFate::Compensated);
+            let ids = Vec::from_iter(first.lines_of(line.sku).map(|(id, _)| id));
+            let of_sku = units.iter().filter(|units| ids.contains(&units.line_id));
             let kept: u32 =
-                of_line().filter(|units| matches!(units.fate, UnitsFate::Kept(_))).map(|units| units.quantity).sum();
-            let price_minor = terms.price_minor(line.sku, line.unit_price, kept.max(1));
+                of_sku.filter(|units| matches!(units.fate, UnitsFate::Kept(_))).map(|units| units.quantity).sum();
+
+            let surcharge_minor = first.field_surcharge_minor(line_id);
+            let own_price = Money::new(line.unit_price.minor - surcharge_minor, line.unit_price.currency);
+            let price_minor = terms.price_minor(line.sku, own_price, kept.max(1)).map(|minor| minor + surcharge_minor);
             let is_dearer = first.agent_price(line_id).is_some_and(|credited| price_minor > Some(credited.minor));
-            may_keep && kept < line.quantity && is_dearer
+            may_keep && kept < first.quantity_of(line.sku) && is_dearer
         }))
     }
 

@@ -1,8 +1,11 @@
 //! Products and categories in the language of a buyer.
 
+use std::sync::Arc;
+
 use agora_domain::{
     Order, SkuId, Uid,
     catalogue::{Product, Translation, sku_name},
+    order::Part,
     shop::ShopLanguage,
 };
 use agora_storage::Result;
@@ -41,18 +44,28 @@ impl ReadView {
         Ok(())
     }
 
-    /// Returns an order with translated names, only to show it. `None` if no name differs.
+    /// Returns an order with translated names and labels, only to show it. `None` if nothing can differ.
     ///
     /// # Errors
     /// Storage errors.
     pub fn translated_order(&self, order: &Order, language: ShopLanguage) -> Result<Option<Order>> {
-        if !self.has_translations(language)? {
+        let has_fields = order.fields().is_some();
+        if !has_fields && !self.has_translations(language)? {
             return Ok(None);
         }
         let mut lines = order.lines.to_vec();
         for line in &mut lines {
             self.translate_name(line.sku, &mut line.name, language)?;
         }
-        Ok((lines[..] != order.lines[..]).then(|| Order { lines: lines.into(), ..order.clone() }))
+        if !has_fields && lines[..] == order.lines[..] {
+            return Ok(None);
+        }
+
+        let mut shown = Order { lines: lines.into(), ..order.clone() };
+        if let Some((_, Part::Fields(values))) = shown.parts.iter_mut().rfind(|(_, part)| part.as_fields().is_some()) {
+            let fields = self.own_fields()?;
+            Arc::make_mut(values).all_mut().for_each(|entry| entry.translate(&fields, language.tag()));
+        }
+        Ok(Some(shown))
     }
 }

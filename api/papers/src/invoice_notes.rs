@@ -23,7 +23,9 @@ pub fn percent(ppm: u32) -> String {
 
 pub fn line_name(line: &InvoiceLine, language: &Language) -> String {
     match line.kind {
-        InvoiceLineType::Item => line.name.clone(),
+        InvoiceLineType::Item => {
+            line.fields_text.as_ref().map_or_else(|| line.name.clone(), |text| format!("{} ({text})", line.name))
+        }
         InvoiceLineType::Shipping => format!("{}: {}", language.text(Papers, "Shipping"), line.name),
         InvoiceLineType::Withheld => language.text(Papers, "Free items that were kept").to_owned(),
     }
@@ -39,12 +41,12 @@ pub fn replacement_note(invoice: &Invoice, language: &Language) -> Option<String
     Some(language.fill(Papers, key, &[("number", &replaced.number)]))
 }
 
-/// Returns why a document replaces another, and whose tax it has if that is not the seller's.
+/// Returns why a document replaces another, whose tax it has if that is not the seller's, and the order's own fields.
 pub fn remarks(invoice: &Invoice, language: &Language) -> Vec<String> {
     let places = invoice.details.as_ref().map(|details| details.taxed_in.join(", ")).unwrap_or_default();
     let taxed_in =
         (!places.is_empty()).then(|| language.fill(Papers, "Place of tax: {places}", &[("places", &places)]));
-    replacement_note(invoice, language).into_iter().chain(taxed_in).collect()
+    replacement_note(invoice, language).into_iter().chain(taxed_in).chain(invoice.fields_text.clone()).collect()
 }
 
 /// Returns why the lines of a category have no tax: Directive 2006/112/EC, article 226 (11) and (11a).

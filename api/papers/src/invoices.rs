@@ -350,6 +350,7 @@ mod tests {
                 tax_category: None,
                 tax_reason: None,
                 gross_price_minor: None,
+                fields_text: None,
             };
             assert_eq!(unit_price(&line, currency.parse().unwrap()), expected);
         }

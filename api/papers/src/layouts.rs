@@ -37,6 +37,8 @@ pub struct ParcelPapers {
     pub cash_on_delivery: Option<Money>,
     /// The buyer's note.
     pub note: String,
+    /// Each of the order's own fields with its value.
+    pub fields: Vec<String>,
 }
 
 #[derive(Default)]
@@ -54,6 +56,8 @@ pub struct PackedLine {
     pub code: String,
     pub name: String,
     pub quantity: u32,
+    /// Each own field with its value.
+    pub fields: Vec<String>,
 }
 
 impl ParcelPapers {
@@ -227,10 +231,12 @@ fn packing_slip(sheets: &mut Sheets, parcel: &ParcelPapers, language: &Language)
         }
         sheets.rule();
         sheets.row(&cells, Latin, 10.0);
+        own_fields(sheets, &line.fields, &reference);
     }
     let total: u64 = parcel.lines.iter().map(|line| u64::from(line.quantity)).sum();
     sheets.rule();
     sheets.row(&columns(&total.to_string(), language.text(Papers, "Total in this parcel"), ""), LatinBold, 10.0);
+    own_fields(sheets, &parcel.fields, &reference);
     if !parcel.note.trim().is_empty() {
         let note =
             format!("{}\n{}", language.text(Papers, "Buyer's note"), Vec::from_iter(parcel.note.lines()).join(" "));
@@ -240,6 +246,17 @@ fn packing_slip(sheets: &mut Sheets, parcel: &ParcelPapers, language: &Language)
             sheets.text(&reference, Latin, 10.0);
         }
         sheets.text(&note, LatinBold, 11.0);
+    }
+}
+
+pub(super) fn own_fields(sheets: &mut Sheets, texts: &[String], reference: &str) {
+    for text in texts {
+        let cells = [("", 0.12), (text.as_str(), 0.88)];
+        if !sheets.has_room(&cells, 10.0) {
+            sheets.begin_page();
+            sheets.text(reference, Latin, 10.0);
+        }
+        sheets.row(&cells, LatinBold, 10.0);
     }
 }
 
@@ -273,6 +290,7 @@ mod tests {
             origin: String::new(),
             sender: Address::default(),
             note: String::new(),
+            fields: Vec::new(),
             recipient: Address::default(),
             lines: Vec::new(),
             cash_on_delivery: None,

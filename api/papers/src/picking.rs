@@ -6,7 +6,7 @@ use agora_language::{Language, TextArea::Papers};
 
 use super::{
     font_files::FontFiles,
-    layouts::{PrintedPapers, columns, office_paper, print_pages},
+    layouts::{PrintedPapers, columns, office_paper, own_fields, print_pages},
     sheets::Sheets,
     standard_fonts::Font::{Latin, LatinBold},
     words::local_day,
@@ -31,6 +31,8 @@ pub struct PickedLine {
     pub orders: Vec<(String, u64)>,
     /// Those among them that were ordered without stock, and are not reserved.
     pub awaited: Vec<(String, u64)>,
+    /// Each value of an own field, with its order and units.
+    pub fields: Vec<String>,
 }
 
 /// Each location begins a new page.
@@ -80,5 +82,6 @@ fn location(sheets: &mut Sheets, list: &PickingList, name: &str, lines: &[Picked
         }
         sheets.rule();
         sheets.row(&cells, Latin, 10.0);
+        own_fields(sheets, &line.fields, &subtitle);
     }
 }

@@ -29,9 +29,10 @@ fn parcel(name: &str, country: &str) -> [ParcelPapers; 1] {
         origin: "DE".into(),
         sender: address("Teehaus", "Marktplatz 1", "DE"),
         recipient: address(name, "1 Lake Road", country),
-        lines: vec![PackedLine { code: "TEA".into(), name: "Tea".into(), quantity: 2 }],
+        lines: vec![PackedLine { code: "TEA".into(), name: "Tea".into(), quantity: 2, fields: Vec::new() }],
         cash_on_delivery: None,
         note: String::new(),
+        fields: Vec::new(),
     }]
 }
 

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use agora_domain::{
     OrderStatus, Uid,
+    fields::{FieldAccess, FieldEntry, FieldOwner, FieldType, FieldValue, OwnField},
     order::{
         LineShare, OrderPayout, OrderRefund, Part, PaymentMethod, PaymentReceipt, Reduction, RefundShares, Share,
         TermsDate, TermsDates,
@@ -84,4 +85,14 @@ pub fn record(shop: &mut Recorder) {
     let refund = OrderRefund { id: Uid(88), shares: shares(0, 7, 0), payouts: vec![payout], units: Vec::new() };
     step(shop, id, Paid, &[Part::Refund(Arc::new(refund)), Part::Unsold(Arc::new(shares(0, 7, 0)))]);
     step(shop, id, Paid, &[Part::TaxCorrection(Arc::new(shares(0, 0, 3))), bill(Rounding::HalfEven, None), tax()]);
+
+    let field = OwnField::new(FieldOwner::Line, "engraving", FieldType::Text, FieldAccess::Buyer);
+    let values = [
+        FieldValue::Boolean(true),
+        FieldValue::Integer(-7),
+        FieldValue::Text("Ada".into()),
+        FieldValue::List(vec!["red".into()]),
+    ];
+    let entries = Vec::from(values.map(|value| FieldEntry::new(&field, value)));
+    step(shop, id, Paid, Part::fields(entries.clone(), vec![entries]).as_slice());
 }

@@ -80,6 +80,8 @@ impl CaseLine {
     pub fn new_price_minor(&self, orders: &[Arc<Order>], old_minor: i64, requested_minor: i64) -> i64 {
         let difference = self.exchange.as_ref().map_or(0, |exchange| exchange.difference.minor);
         if difference < 0 {
+            let first = &orders[orders.len() - 1];
+            let requested_minor = requested_minor + first.field_surcharge_minor(first_line(orders, self.line_id));
             let value = self.value.minor.max(1);
             let price =
                 |error: i64| round(old_minor, (value + difference + error).clamp(0, value), value, Rounding::HalfEven);

@@ -13,20 +13,23 @@ use crate::{
     address::Address,
     id::SkuId,
     order::Order,
-    pricing::{Article, Bill, PlacedGoods, Promotion, PromotionType, RuleSet, TaxDeduction},
+    pricing::{Article, Bill, PlacedGoods, Promotion, PromotionType, RuleSet},
 };
 
 impl Aftersale {
     /// Whether a new SKU takes over a benefit of the purchased one that it may not have got itself.
     pub fn moves_discount(&self, orders: &[Arc<Order>], articles: &BTreeMap<SkuId, Article>, rules: &RuleSet) -> bool {
-        let Some(bill) = orders.last().and_then(|first| first.bill()) else { return false };
+        let Some((first, bill)) = orders.last().and_then(|first| Some((first, first.bill()?))) else { return false };
         self.lines.iter().any(|line| {
             let line_id = first_line(orders, line.line_id);
             let sold = bill.lines[line_id as usize - 1].sku;
             let new = line.exchange.as_ref().map(|new| new.sku_id).filter(|new| ![line.sku_id, sold].contains(new));
             let pair = articles.get(&sold).zip(new.and_then(|new| articles.get(&new)));
-            let deduction = orders.last().and_then(|first| first.tax_deduction(line_id as usize - 1));
-            pair.is_some_and(|pair| !are_treated_alike(bill, line_id, deduction, pair, rules))
+            let at = line_id as usize - 1;
+            let stated_minor =
+                first.tax_deduction(at).map_or(bill.lines[at].unit_price_minor, |stated| stated.price_minor);
+            let listed_minor = stated_minor - first.field_surcharge_minor(line_id);
+            pair.is_some_and(|pair| !are_treated_alike(bill, line_id, listed_minor, pair, rules))
         })
     }
 
@@ -80,12 +83,11 @@ impl Aftersale {
 fn are_treated_alike(
     bill: &Bill,
     line_id: u32,
-    deduction: Option<TaxDeduction>,
+    listed_minor: i64,
     (old, new): (&Article, &Article),
     rules: &RuleSet,
 ) -> bool {
     let line = &bill.lines[line_id as usize - 1];
-    let listed_minor = deduction.map_or(line.unit_price_minor, |stated| stated.price_minor);
     let has_unit_price = |code: &String, sku: SkuId| {
         let mut prices = rules.price_lists.values().filter(|list| list.code == *code).flat_map(|list| &list.prices);
         prices.any(|price| (price.sku_id, price.min_quantity, price.price_minor) == (sku, 1, listed_minor))

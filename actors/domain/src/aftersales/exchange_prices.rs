@@ -134,7 +134,7 @@ impl ExchangePrices {
             return None;
         }
         let query = PriceQuery {
-            quantity: line.quantity,
+            quantity: first.quantity_of(line.sku).max(line.quantity),
             customer_level: self.level_then.as_deref(),
             agent_tier: self.tier_then.as_deref(),
             at_ms: first.terms_dates().lines.get(at)?.time_ms,
@@ -143,8 +143,10 @@ impl ExchangePrices {
         self.deducted_minor(line_id, self.at_sale.lowest_minor(line.price_list.as_ref(), &query)?)
     }
 
-    /// Takes the home tax out of a price if that was done for a line of the first order.
+    /// Returns a price as a line of the first order has it: with the surcharges of its values, which the
+    /// replacement keeps, and without the home tax if that was taken out.
     fn deducted_minor(&self, line_id: u32, price_minor: i64) -> Option<i64> {
+        let price_minor = price_minor + self.orders.last()?.field_surcharge_minor(line_id);
         let deduction = self.orders.last()?.tax_deduction(line_id as usize - 1);
         Some(deduction.map_or(price_minor, |deduction| deduction.net_minor(price_minor)))
     }

@@ -110,8 +110,10 @@ struct UnitsWorth {
     goods_minor: i64,
     /// The part of `goods_minor` that the buyer has to pay.
     due_minor: i64,
-    /// The SKU's own price of one unit, which an exchange compares.
+    /// The SKU's own price of one unit with `fields_minor`, which an exchange compares.
     price_minor: i64,
+    /// The surcharges of own fields, which a replacement keeps.
+    fields_minor: i64,
     /// The amount by which the components of one unit exceed that price, if an exchange has chosen a bundle.
     surplus_minor: i64,
     /// 0 if prices include tax.
@@ -129,6 +131,7 @@ impl UnitsWorth {
                 goods_minor: total,
                 due_minor: total,
                 price_minor,
+                fields_minor: order.field_surcharge_minor(line_id),
                 surplus_minor: 0,
                 added_tax_ppm: 0,
             };
@@ -250,11 +253,11 @@ impl PurchaseSums {
             let goods_minor = old.part(line.quantity - good).worth_minor();
             self.amounts.add(&LossAmounts { goods_minor, ..LossAmounts::default() });
             let other = line.exchange.as_ref().map(|exchange| exchange.sku_id).filter(|sku| *sku != line.sku_id);
-            let price = other.and_then(|sku| ended.prices.get(&sku));
+            let price = other.and_then(|sku| ended.prices.get(&sku)).map(|price| price.minor + old.fields_minor);
             // After a fall of both prices, the exchange is free and the units keep their worth.
             let is_free = line.exchange.as_ref().is_some_and(|exchange| exchange.difference.minor == 0);
-            let price = price.filter(|price| !is_free || price.minor > old.price_minor);
-            let mut new = price.map_or(old, |price| old.at_price(price.minor));
+            let price = price.filter(|minor| !is_free || *minor > old.price_minor);
+            let mut new = price.map_or(old, |minor| old.at_price(minor));
             if let Some(unit_minor) = ended.sale_surcharges_minor.get(&line.line_id) {
                 let surcharge_minor = if *unit_minor < 0 {
                     line.exchange.as_ref().map_or(0, |exchange| exchange.difference.minor.min(0))
@@ -264,7 +267,10 @@ impl PurchaseSums {
                 new.due_minor = new.due_minor.min(old.due_minor.saturating_add(surcharge_minor));
             }
             if let Some(sku) = other {
-                new.surplus_minor = ended.contents_minor.get(&sku).map_or(0, |minor| (minor - new.price_minor).max(0));
+                new.surplus_minor = ended
+                    .contents_minor
+                    .get(&sku)
+                    .map_or(0, |minor| (minor + new.fields_minor - new.price_minor).max(0));
             }
             self.has_other_goods |= other.is_some();
             self.rounding_minor += i64::from(line.quantity);

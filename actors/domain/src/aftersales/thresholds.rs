@@ -158,10 +158,12 @@ impl KeptGoods<'_> {
             let reached = prices.filter(|price| price.sku_id == line.sku && price.min_quantity <= quantity);
             reached.map(|price| price.price_minor).min().unwrap_or(i64::MAX)
         };
-        let kept = self.unchanged(line_id).max(1);
+        let lines = if line.gift { vec![(line_id, line.quantity)] } else { self.order.lines_of(line.sku).collect() };
+        let sold: u32 = lines.iter().map(|(_, units)| units).sum();
+        let kept = lines.iter().map(|(id, _)| self.unchanged(*id)).sum::<u32>().max(1);
         // A list that no longer exists may have had a quantity price.
-        let is_unknown = line.price_list.is_some() && list.is_none() && kept < line.quantity;
-        self.may_keep(&[line_id]) && (is_unknown || price_minor(kept) > price_minor(line.quantity))
+        let is_unknown = line.price_list.is_some() && list.is_none() && kept < sold;
+        self.may_keep(&[line_id]) && (is_unknown || price_minor(kept) > price_minor(sold))
     }
 
     fn lose_free_shipping(&self, orders: &[Arc<Order>], rules: &RuleSet) -> bool {

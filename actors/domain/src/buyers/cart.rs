@@ -14,13 +14,15 @@ use crate::{
         AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, Due, ListKey, PersonalData, RefusalCode,
         SELLING_LEVEL, TERMS_LEVEL,
     },
-    id::{AccountId, PrefixedId, SkuId, as_text},
+    fields::{FieldValues, check_entered_size},
+    id::{AccountId, PrefixedId, SkuId, Uid, as_text},
     json_text::currency_text,
     lengths::COUPONS_MAX,
     money::{Currency, Money},
     order::LINES_MAX,
     people::{AuditTopic, Permission},
     pricing::ShippingMethod,
+    sku::QUANTITY_UNITS_MAX,
     time::Timestamp,
 };
 
@@ -69,6 +71,31 @@ pub struct CartLine {
     pub sku_id: SkuId,
     pub quantity: u32,
     pub seen_price: SeenPrice,
+    /// The values of own fields.
+    #[serde(default, skip_serializing_if = "FieldValues::is_empty")]
+    pub fields: FieldValues,
+}
+
+impl CartLine {
+    /// Begins the id of a line with values.
+    pub const ID_PREFIX: &'static str = "lin_";
+
+    pub fn new(sku_id: SkuId, quantity: u32, seen_price: SeenPrice) -> Self {
+        Self { sku_id, quantity, seen_price, fields: FieldValues::new() }
+    }
+
+    /// The id follows from SKU and values, so it survives a merge, and a stale tab never hits another line.
+    pub fn id(&self) -> String {
+        let sku = self.sku_id.to_string();
+        if self.fields.is_empty() {
+            return sku;
+        }
+        format!("{}{}", Self::ID_PREFIX, Uid::hash_of(json!([sku, self.fields]).to_string().as_bytes()))
+    }
+
+    fn is_like(&self, other: &Self) -> bool {
+        self.sku_id == other.sku_id && self.fields == other.fields
+    }
 }
 
 /// The part of an address that determines tax and shipping fee.
@@ -117,7 +144,7 @@ pub struct Cart {
     #[schemars(with = "Option<AccountId>")]
     user_id: Option<String>,
     pub status: CartStatus,
-    /// In the order in which they were added; no SKU twice.
+    /// In the order in which they were added; no SKU twice with the same values.
     pub lines: Vec<CartLine>,
     pub coupon_codes: Vec<String>,
     /// Its country and region decide tax and shipping fee.
@@ -135,6 +162,9 @@ pub struct Cart {
     /// The SKUs whose exception from the right of withdrawal the buyer has confirmed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub confirmed_exceptions: Vec<String>,
+    /// The values of the order's own fields.
+    #[serde(default, skip_serializing_if = "FieldValues::is_empty")]
+    pub fields: FieldValues,
     /// The order that its checkout has placed.
     #[schemars(with = "Option<crate::Uid>")]
     pub order_no: Option<String>,
@@ -156,6 +186,8 @@ pub enum CartChoice {
     Billing(Option<CartBilling>),
     /// Needs feature level 9.
     ConfirmedExceptions(Vec<String>),
+    /// Removes the values with these keys, and sets the others. Needs feature level 9.
+    Fields(Vec<String>, FieldValues),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -168,6 +200,11 @@ pub enum CartAction {
         quantity: u32,
         /// `None` if the SKU is not for sale.
         price: Option<SeenPrice>,
+    },
+    /// See [`Cart::replace_line`]. Needs feature level 9.
+    ReplaceLine {
+        old_id: Option<String>,
+        new: Option<CartLine>,
     },
     Choose(Vec<CartChoice>),
     /// Adds the contents of a guest's cart.
@@ -192,6 +229,7 @@ impl Cart {
             invite_code: None,
             billing: None,
             confirmed_exceptions: Vec::new(),
+            fields: FieldValues::new(),
             order_no: None,
             expires_at: now,
         };
@@ -239,9 +277,34 @@ impl Cart {
         Self { expires_at: Timestamp::from_ms(now_ms.saturating_add(lifetime_ms)).unwrap_or(self.expires_at), ..self }
     }
 
-    /// Adds a line, or replaces the one with the same SKU.
+    /// Removes a line, and puts another in its place. The units of that one join a line with the same SKU and values.
+    pub fn replace_line(&mut self, old_id: Option<&str>, new: Option<CartLine>) {
+        let place = old_id.and_then(|id| self.lines.iter().position(|line| line.id() == id));
+        if let Some(place) = place {
+            self.lines.remove(place);
+        }
+
+        let Some(new) = new else { return };
+        match self.lines.iter_mut().find(|known| known.is_like(&new)) {
+            Some(known) => {
+                *known = CartLine { quantity: (known.quantity + new.quantity).min(QUANTITY_UNITS_MAX), ..new }
+            }
+            None => self.lines.insert(place.unwrap_or(self.lines.len()), new),
+        }
+    }
+
+    /// # Errors
+    /// It has too many lines or values.
+    pub fn check_size(&self) -> Result<(), CodedRefusal> {
+        if self.lines.len() > LINES_MAX {
+            return Err(CodedRefusal::limit("the number of lines in the cart", LINES_MAX));
+        }
+        check_entered_size(&mut self.lines.iter().flat_map(|line| line.fields.values()).chain(self.fields.values()))
+    }
+
+    /// Adds a line, or replaces the one with the same SKU and values.
     pub fn set_line(&mut self, line: CartLine) {
-        match self.lines.iter_mut().find(|known| known.sku_id == line.sku_id) {
+        match self.lines.iter_mut().find(|known| known.is_like(&line)) {
             Some(known) => *known = line,
             None => self.lines.push(line),
         }
@@ -256,13 +319,17 @@ impl Cart {
             CartChoice::InviteCode(code) => self.invite_code = code,
             CartChoice::Billing(billing) => self.billing = billing,
             CartChoice::ConfirmedExceptions(skus) => self.confirmed_exceptions = skus,
+            CartChoice::Fields(removed, values) => {
+                self.fields.retain(|key, _| !removed.contains(key));
+                self.fields.extend(values);
+            }
         }
     }
 
     /// Quantities are not added: somebody who chose one teapot on each of two devices wants one.
     fn absorb(&mut self, guest: Self) {
         for line in guest.lines {
-            if !self.lines.iter().any(|known| known.sku_id == line.sku_id && known.quantity > line.quantity) {
+            if !self.lines.iter().any(|known| known.is_like(&line) && known.quantity > line.quantity) {
                 self.set_line(line);
             }
         }
@@ -271,6 +338,7 @@ impl Cart {
         self.coupon_codes.truncate(COUPONS_MAX);
         self.destination = guest.destination.or(self.destination.take());
         self.shipping_method_id = guest.shipping_method_id.or(self.shipping_method_id);
+        self.fields.extend(guest.fields);
         self.billing = guest.billing.or(self.billing.take());
         self.invite_code = guest.invite_code.or(self.invite_code.take());
     }
@@ -290,11 +358,14 @@ impl DocumentBody for Cart {
             ("invite_code", AUDIT_LEVEL),
             ("billing", TERMS_LEVEL),
             ("confirmed_exceptions", TERMS_LEVEL),
+            ("fields", TERMS_LEVEL),
+            ("lines/fields", TERMS_LEVEL),
             ("destination/postal_code", TERMS_LEVEL),
         ],
         personal_data: Some(&PersonalData {
             owners: "user_id order_no",
             email: Some("email"),
+            emptied: "fields lines/*/fields",
             nulls: "email billing destination/postal_code",
             ..PersonalData::EMPTY
         }),
@@ -309,20 +380,24 @@ impl DocumentBody for Cart {
         self.check_open()?;
         let before = self.clone();
         match action {
-            CartAction::SetLine { sku_id, quantity: 0, .. } => self.lines.retain(|line| line.sku_id != sku_id),
+            CartAction::SetLine { sku_id, quantity: 0, .. } => {
+                self.lines.retain(|line| line.sku_id != sku_id || !line.fields.is_empty())
+            }
             CartAction::SetLine { sku_id, quantity, price: Some(seen_price) } => {
-                self.set_line(CartLine { sku_id, quantity, seen_price });
+                self.set_line(CartLine::new(sku_id, quantity, seen_price));
             }
             CartAction::SetLine { sku_id, price: None, .. } => {
                 let (detail, details) =
                     (format!("SKU {sku_id} is not for sale"), json!({"sku_ids": [sku_id.to_string()]}));
                 return Err(CodedRefusal::new(RefusalCode::SkuNotSellable, detail, &details));
             }
+            CartAction::ReplaceLine { old_id, new } => self.replace_line(old_id.as_deref(), new),
             CartAction::Choose(choices) => choices.into_iter().for_each(|choice| self.choose(choice)),
             CartAction::Absorb(guest) => self.absorb(*guest),
             CartAction::MarkMerged => {
                 return Ok((
-                    Self { status: CartStatus::Merged, lines: Vec::new(), ..self }.changed_at(now_ms),
+                    Self { status: CartStatus::Merged, lines: Vec::new(), fields: FieldValues::new(), ..self }
+                        .changed_at(now_ms),
                     "merged",
                 ));
             }
@@ -331,9 +406,7 @@ impl DocumentBody for Cart {
                 return Ok((closed.changed_at(now_ms), "checked_out"));
             }
         }
-        if self.lines.len() > LINES_MAX {
-            return Err(CodedRefusal::limit("the number of lines in the cart", LINES_MAX));
-        }
+        self.check_size()?;
         // A repeated request keeps the version, so it does not disturb a checkout in another tab.
         Ok((if self == before { self } else { self.changed_at(now_ms) }, "changed"))
     }
@@ -354,7 +427,6 @@ impl DocumentBody for Cart {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::id::Uid;
 
     fn set(cart: Cart, sku: u128, quantity: u32, now_ms: i64) -> Result<Cart, CodedRefusal> {
         let price = Some(SeenPrice::from(Money::new(100, Currency::CNY)));

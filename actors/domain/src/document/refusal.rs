@@ -29,6 +29,7 @@ pub enum RefusalCode {
     PurchaseCapExceeded,
     PresaleQuotaExceeded,
     PresaleMixed,
+    FieldInvalid,
     CheckoutRule,
     NotDeliverable,
     PaymentMethodUnavailable,
@@ -53,7 +54,7 @@ pub enum RefusalCode {
 }
 
 impl RefusalCode {
-    pub const ALL: [Self; 35] = [
+    pub const ALL: [Self; 36] = [
         Self::NotFound,
         Self::VersionMismatch,
         Self::DuplicateExternalId,
@@ -70,6 +71,7 @@ impl RefusalCode {
         Self::PurchaseCapExceeded,
         Self::PresaleQuotaExceeded,
         Self::PresaleMixed,
+        Self::FieldInvalid,
         Self::CheckoutRule,
         Self::NotDeliverable,
         Self::PaymentMethodUnavailable,
@@ -110,6 +112,7 @@ impl RefusalCode {
             Self::PurchaseCapExceeded => "PURCHASE_CAP_EXCEEDED",
             Self::PresaleQuotaExceeded => "PRESALE_QUOTA_EXCEEDED",
             Self::PresaleMixed => "PRESALE_MIXED",
+            Self::FieldInvalid => "FIELD_INVALID",
             Self::CheckoutRule => "CHECKOUT_RULE",
             Self::NotDeliverable => "NOT_DELIVERABLE",
             Self::PaymentMethodUnavailable => "PAYMENT_METHOD_UNAVAILABLE",

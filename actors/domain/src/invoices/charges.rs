@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 
 use super::invoice::{InvoiceLine, InvoiceLineType};
 use crate::{
+    fields::{FieldEntry, printed},
     id::Uid,
     order::{LineShare, Order, Share},
     pricing::{
@@ -18,6 +19,8 @@ use crate::{
 
 /// Maximum size of the names of all lines, in bytes, so that the largest order fits into a document.
 const NAMES_BYTES_MAX: usize = 16_000;
+/// Maximum size of the values of a line or of the order, in bytes, so that they fit on a page.
+const FIELDS_BYTES_MAX: usize = 600;
 
 /// A charge without units, at one rate. Invoices and reports both take it from here.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -112,6 +115,7 @@ impl Order {
             line_id,
             sku_code: line.code.clone(),
             name,
+            fields_text: fields_text(self.line_fields(position), room.saturating_sub(line.name.len())),
             quantity,
             unit_price_minor: net(unit_minor),
             discount_minor: net(off_minor),
@@ -119,6 +123,15 @@ impl Order {
             ..money_line(InvoiceLineType::Item, rate, share, &self.line_tax(position))
         }
     }
+}
+
+pub(super) fn fields_text(entries: &[FieldEntry], room_bytes: usize) -> Option<String> {
+    let mut text = printed(entries).join("; ");
+    let end = text.char_indices().map(|(at, _)| at).find(|at| *at >= room_bytes.min(FIELDS_BYTES_MAX));
+    if let Some(end) = end {
+        text.replace_range(end.., "…");
+    }
+    (!text.is_empty()).then_some(text)
 }
 
 fn money_line(kind: InvoiceLineType, tax_rate_ppm: u32, share: Share, basis: &TaxBasis) -> InvoiceLine {
@@ -137,6 +150,7 @@ fn money_line(kind: InvoiceLineType, tax_rate_ppm: u32, share: Share, basis: &Ta
         tax_category: is_recorded.then_some(basis.category),
         tax_reason: is_recorded.then_some(basis.reason),
         gross_price_minor: None,
+        fields_text: None,
     }
 }
 

@@ -119,6 +119,9 @@ pub struct InvoiceLine {
     /// The price of one unit with tax, on a document with `gross_lines`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub gross_price_minor: Option<i64>,
+    /// The labels and values of the line's own fields, shortened.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub fields_text: Option<String>,
 }
 
 impl InvoiceLine {
@@ -286,6 +289,9 @@ pub struct Invoice {
     /// On an invoice that replaces another, and on the credit note that cancels the other.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub replacement: Option<InvoiceReplacement>,
+    /// The labels and values of the order's own fields, shortened.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub fields_text: Option<String>,
 }
 
 impl Invoice {
@@ -374,6 +380,8 @@ impl DocumentBody for Invoice {
             ("wording", TERMS_LEVEL),
             ("details", TERMS_LEVEL),
             ("replacement", TERMS_LEVEL),
+            ("fields_text", TERMS_LEVEL),
+            ("lines/fields_text", TERMS_LEVEL),
             ("buyer/address", TERMS_LEVEL),
             ("seller/address", TERMS_LEVEL),
             ("lines/tax_category", TERMS_LEVEL),
@@ -384,7 +392,7 @@ impl DocumentBody for Invoice {
             owners: "order_id",
             texts: "buyer/name",
             emptied: "buyer/address_lines",
-            nulls: "buyer/company buyer/tax_no buyer/vat_id",
+            nulls: "buyer/company buyer/tax_no buyer/vat_id fields_text lines/*/fields_text",
             addresses: "buyer/address",
             ..PersonalData::EMPTY
         }),

@@ -9,6 +9,7 @@ use std::collections::BTreeSet;
 use serde_json::json;
 
 use super::{
+    charges::fields_text,
     charges::{add_components, less},
     conversion::ConversionRate,
     counter::InvoiceCounter,
@@ -290,6 +291,7 @@ impl OrderInvoicing<'_> {
             wording: self.wording.clone(),
             details,
             replacement: None,
+            fields_text: fields_text(then.order_fields(), usize::MAX),
         });
     }
 

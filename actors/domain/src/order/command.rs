@@ -14,6 +14,7 @@ use crate::{
     address::Address,
     buyers::CustomerLevels,
     document::{AUDIT_LEVEL, CodedRefusal, SELLING_LEVEL, TERMS_LEVEL},
+    fields::FieldCorrection,
     id::{OrderId, Uid},
     money::Money,
     sku::LocationId,
@@ -108,6 +109,7 @@ pub enum StaffOrderAction {
     },
     Note(StaffNote),
     Tag(Vec<String>),
+    CorrectFields(Box<FieldCorrection>),
 }
 
 impl StaffOrderAction {
@@ -121,6 +123,7 @@ impl StaffOrderAction {
             | Self::ConfirmRefund { .. }
             | Self::Note(_)
             | Self::Tag(_) => SELLING_LEVEL,
+            Self::CorrectFields(_) => TERMS_LEVEL,
         }
     }
 }
@@ -284,6 +287,7 @@ impl OrderCommand {
                 | StaffOrderAction::Close
                 | StaffOrderAction::ConfirmRefund { .. }
                 | StaffOrderAction::Note(_)
+                | StaffOrderAction::CorrectFields(_)
                 | StaffOrderAction::Tag(_) => None,
             },
             Self::Pay { .. }

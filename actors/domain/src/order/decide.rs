@@ -20,6 +20,7 @@ use super::{
     decision::{NO_CHANGE, OrderDecision, amend, invalid_transition, not_allowed, transition},
     event::OrderEvent,
     late_money::{await_transit, end_revival},
+    own_fields::correct_fields,
     parts::{Overtimes, Part, ShippingDetails},
     refund_shares::RefundScope,
     state::Order,
@@ -265,6 +266,7 @@ fn manage(order: &Order, action: &StaffOrderAction, refund_id: Option<Uid>) -> O
         {
             Err(CodedRefusal::limit("the changes to the order", STAFF_STEPS_MAX).into())
         }
+        (StaffOrderAction::CorrectFields(correction), _) => correct_fields(order, correction),
         (StaffOrderAction::Note(note), _) => Ok(amend(order, "", vec![Part::StaffNote(note.clone())])),
         (StaffOrderAction::Tag(tags), _) => Ok(amend(order, "", vec![Part::Tags(tags.as_slice().into())])),
         (StaffOrderAction::Hold(reason), _) => {

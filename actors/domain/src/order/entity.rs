@@ -116,6 +116,7 @@ fn check_contents(id: OrderId, lines: &[Line], total: Money, parts: &[Part]) -> 
         | Part::Bill(_)
         | Part::FeeParts(_)
         | Part::Tax(_)
+        | Part::Fields(_)
         | Part::PromotionTerms(_)
         | Part::Holdings(_)
         | Part::Address(_)

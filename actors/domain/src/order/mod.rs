@@ -45,6 +45,7 @@ mod last_change;
 mod late_money;
 mod line_progress;
 mod origins;
+mod own_fields;
 mod parts;
 mod payment;
 mod progress;

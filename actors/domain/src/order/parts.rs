@@ -18,6 +18,7 @@ use super::{
 };
 use crate::{
     address::Address,
+    fields::OrderFields,
     id::{OrderId, SkuId, Uid},
     media::PictureHash,
     money::Money,
@@ -271,6 +272,8 @@ pub enum Part {
     /// Precedes the bill that corrects the tax of a paid order. It has the tax that a bill with net prices
     /// still shows, and that is no longer owed. Replaces the earlier one.
     TaxCorrection(Arc<RefundShares>),
+    /// Replaces all earlier values of own fields.
+    Fields(Arc<OrderFields>),
 }
 
 impl Part {

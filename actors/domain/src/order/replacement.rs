@@ -43,6 +43,12 @@ impl Order {
             parts.push(Part::Bill(Arc::new(bill)));
             parts.extend(tax.map(Arc::new).map(Part::Tax));
         }
+
+        let mut values = Vec::from_iter(lines.iter().map(|(id, _)| self.line_fields(*id as usize - 1).to_vec()));
+        for entry in values.iter_mut().flatten() {
+            entry.surcharge_minor = 0;
+        }
+        parts.extend(Part::fields(self.order_fields().to_vec(), values));
         parts.extend(self.address().cloned().map(Box::new).map(Part::Address));
         parts.push(Part::Replaces(Replaces { case, order: self.id }));
         let placed = OrderEvent::PlacedWithParts {

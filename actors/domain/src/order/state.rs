@@ -37,7 +37,7 @@ pub struct Order {
     /// The order number is this id without its prefix.
     pub id: OrderId,
     pub account: AccountId,
-    /// The purchased lines, then the gifts. A SKU has several lines if an edit added units on other terms.
+    /// The purchased lines, then the gifts. A SKU has several lines if their values or their terms differ.
     pub lines: Arc<[Line]>,
     /// The grand total of the bill; without a bill, the sum of the lines.
     pub total: Money,
@@ -266,6 +266,7 @@ impl Order {
             | Part::Unsold(_)
             | Part::TaxCorrection(_)
             | Part::Tax(_)
+            | Part::Fields(_)
             | Part::PaidOut(_)
             | Part::Parcel(_)
             | Part::ParcelDelivered(_)

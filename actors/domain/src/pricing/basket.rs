@@ -16,6 +16,7 @@ use super::{
 };
 use crate::{
     catalogue::Handling,
+    fields::{FieldEntry, surcharge_of},
     id::{AccountId, SkuId, Uid},
     money::{Currency, Money},
     order::TermsDate,
@@ -28,9 +29,16 @@ pub struct Article {
     pub sku: SkuId,
     pub own_price: Money,
     pub facts: Arc<ArticleFacts>,
+    /// The values of its line.
+    pub entries: Vec<FieldEntry>,
 }
 
 impl Article {
+    /// Returns what its values add to any price of the SKU.
+    pub fn surcharge_minor(&self) -> i64 {
+        surcharge_of(&self.entries)
+    }
+
     /// An article that is not shipped cannot be an export of goods, so its standard class is the digital one.
     pub fn tax_class<'a>(&'a self, tax: &'a TaxSettings) -> &'a str {
         let named = self.facts.tax_class.as_deref().unwrap_or(STANDARD_TAX_CLASS);
@@ -96,7 +104,7 @@ pub struct EnteredCoupon {
 #[derive(Clone, Debug)]
 pub struct Basket {
     pub currency: Currency,
-    /// Articles and their quantities. Only an edit can have a SKU twice.
+    /// Articles and their quantities. A SKU can have several lines.
     pub lines: Vec<(Article, u32)>,
     pub buyer: Buyer,
     pub coupons: Vec<EnteredCoupon>,
@@ -121,6 +129,21 @@ pub struct Basket {
 }
 
 impl Basket {
+    /// Returns the units of a SKU in all its lines, which reach a quantity price together.
+    pub(super) fn quantity_of(&self, sku: SkuId) -> u32 {
+        self.lines
+            .iter()
+            .filter(|(article, _)| article.sku == sku)
+            .map(|(_, units)| *units)
+            .fold(0, u32::saturating_add)
+    }
+
+    /// See [`super::Priced::fields`].
+    pub(super) fn entries(&self) -> Vec<Vec<FieldEntry>> {
+        let count = self.lines.iter().rposition(|(article, _)| !article.entries.is_empty()).map_or(0, |last| last + 1);
+        self.lines[..count].iter().map(|(article, _)| article.entries.clone()).collect()
+    }
+
     /// Returns the amount by which staff have raised the price of a unit. It adds nothing to an agent's credit.
     pub(super) fn markup_minor(&self, sku: SkuId, usual_minor: i64) -> i64 {
         let own = self.manual.iter().flat_map(|terms| &terms.unit_prices).find(|own| own.0 == sku);
@@ -177,6 +200,7 @@ pub(super) struct AgreedShipping {
 pub(super) struct AgreedLine {
     pub article: Article,
     /// Its prices, like all in an [`AgreedBasket`], are those before a deduction of the home tax.
+    /// They lack the surcharges of `article`.
     pub billed: BillLine,
     pub tax: TaxDecision,
     /// The unit price of the buyer's tier, if the difference is credited.

@@ -10,6 +10,7 @@ use super::{
     terms::PromotionTerms,
 };
 use crate::{
+    fields::FieldEntry,
     id::{SkuId, Uid},
     json_text::optional_id,
     money::Money,
@@ -19,6 +20,8 @@ use crate::{
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Priced {
     pub bill: Bill,
+    /// The values of the lines, up to the last line that has any.
+    pub fields: Vec<Vec<FieldEntry>>,
     /// Empty unless the shipping fee has several rates.
     pub fee_parts: Vec<FeePart>,
     /// `None` without a tax policy.

@@ -148,7 +148,7 @@ impl UnitPrices {
         let depends_on_budget = offers
             .iter()
             .any(|offer| offer.promotion.budget_minor.is_some() && offer.promotion.window().check(now_ms).is_ok());
-        let article = Article { sku, own_price: listed.price, facts: facts() };
+        let article = Article { sku, own_price: listed.price, facts: facts(), entries: Vec::new() };
         let basket = Basket {
             admitted: offers.iter().filter(|offer| offer.has_queue).map(|offer| offer.id).collect(),
             ..Basket::new(own_price.currency, vec![(article, 1)], now_ms)

@@ -233,14 +233,20 @@ impl VisitorRules<'_> {
     /// Returns a refusal for each line with more units than a visitor may order.
     pub fn excess_lines(self, bill: &Bill) -> Vec<CodedRefusal> {
         let Some(limit) = self.settings.line_quantity_max else { return Vec::new() };
-        let refusal = |&BillLine { sku, quantity, .. }: &BillLine| {
+        let refusal = |(at, &BillLine { sku, .. }): (usize, &BillLine)| {
+            let is_same = |line: &&BillLine| line.sku == sku && !line.gift;
+            let quantity: u32 = bill.lines.iter().filter(is_same).map(|line| line.quantity).sum();
+            if quantity <= limit || bill.lines[..at].iter().any(|earlier| earlier.sku == sku) {
+                return None;
+            }
+
             let detail =
                 format!("{sku} has a limit of {limit} per order: requested {quantity}; order fewer, or ask the shop");
             let details =
                 json!({"reason": "LINE_QUANTITY", "sku_id": sku.to_string(), "limit": limit, "requested": quantity});
-            CodedRefusal::new(RefusalCode::LimitExceeded, detail, &details)
+            Some(CodedRefusal::new(RefusalCode::LimitExceeded, detail, &details))
         };
-        bill.lines.iter().filter(|line| !line.gift && line.quantity > limit).map(refusal).collect()
+        bill.lines.iter().enumerate().filter_map(refusal).collect()
     }
 
     /// Returns the reasons against an order, besides [`Self::excess_lines`].

@@ -107,7 +107,10 @@ impl Setup {
             ..ArticleFacts::default()
         });
         let sku = SkuId(id(&given["id"]));
-        self.stock.insert(sku, (Article { sku, own_price, facts }, given["available"].as_u64().unwrap_or(u64::MAX)));
+        self.stock.insert(
+            sku,
+            (Article { sku, own_price, facts, entries: Vec::new() }, given["available"].as_u64().unwrap_or(u64::MAX)),
+        );
     }
 
     fn add_rules(&mut self, given: &Value) {

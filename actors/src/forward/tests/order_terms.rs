@@ -2,8 +2,9 @@
 
 use agora_domain::{
     Command, OrderId, SkuId, Uid,
-    order::{OrderAction, OrderCorrection},
-    purchase::{OrderAddition, OrderEdit, PurchaseRequest},
+    fields::{FieldAccess, FieldCorrection, FieldEntry, FieldOwner, FieldType, FieldValue, OwnField, values_of},
+    order::{OrderAction, OrderCorrection, StaffOrderAction},
+    purchase::{OrderAddition, OrderEdit, Purchase, PurchaseExtras, PurchaseRequest},
 };
 
 pub(super) fn tax_correction() -> Command {
@@ -18,4 +19,13 @@ pub(super) fn commands() -> [Command; 2] {
     let edit =
         OrderEdit { order, items, coupon_codes: None, destination: None, shipping_method: None, expected_total: None };
     [PurchaseRequest::Reprice(Box::new(edit)), PurchaseRequest::Add(Box::new(addition))].map(Command::Purchase)
+}
+
+pub(super) fn own_fields() -> [Command; 2] {
+    let field = OwnField::new(FieldOwner::Line, "engraving", FieldType::Text, FieldAccess::Buyer);
+    let set = vec![FieldEntry::new(&field, FieldValue::Text("Ada".into()))];
+    let extras = PurchaseExtras::of(values_of(&set), vec![None, Some(values_of(&set))]);
+    let correction = FieldCorrection { line_id: Some(1), set, removed_keys: vec!["font".into()] };
+    let action = OrderAction::Staff(StaffOrderAction::CorrectFields(Box::new(correction)));
+    [Command::place(Purchase::default()).extended(&[extras]), Command::OrderAction { order: OrderId(Uid(7)), action }]
 }

@@ -31,6 +31,7 @@ pub fn purchase() -> Purchase {
         manual: None,
         taxed_by: None,
         cart_email: None,
+        extras: None,
         queue_passes: vec![QueuePass {
             flash_sale: DOCUMENT,
             account: ACCOUNT,

@@ -3,7 +3,7 @@
 
 use agora_domain::{
     address::Address,
-    fields::{FieldOwner, FieldValue, FieldValues, OwnFields},
+    fields::{FieldEntry, FieldOwner, FieldValue, FieldValues, OwnFields},
     people::Permission,
 };
 
@@ -45,9 +45,28 @@ impl Caller {
     }
 
     /// A client that may only read orders sees the place of tax and shipping fee, and no person.
-    pub fn shown_order_address(&self, address: Address) -> Address {
+    pub fn sees_recipients(&self) -> bool {
         let needs = [Permission::CustomersRead, Permission::ShipmentsWrite, Permission::OrdersWrite];
-        if self.is_buyer() || needs.into_iter().any(|permission| self.permissions.has(permission)) {
+        self.is_buyer() || needs.into_iter().any(|permission| self.permissions.has(permission))
+    }
+
+    /// A text in an own field of an order or a cart can name a person.
+    pub fn mask_entered(&self, value: &mut FieldValue) {
+        if matches!(value, FieldValue::Text(_)) && !self.sees_recipients() {
+            *value = FieldValue::Text(MASK.to_owned());
+        }
+    }
+
+    pub fn shown_entries(&self, entries: &[FieldEntry]) -> Vec<FieldEntry> {
+        let mut shown = entries.to_vec();
+        for entry in &mut shown {
+            self.mask_entered(&mut entry.value);
+        }
+        shown
+    }
+
+    pub fn shown_order_address(&self, address: Address) -> Address {
+        if self.sees_recipients() {
             return self.shown_address(address);
         }
         Address { country: address.country, region: address.region, ..Address::default() }

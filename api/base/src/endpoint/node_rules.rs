@@ -24,7 +24,10 @@ use crate::{
 };
 
 pub(super) fn check(api: &ApiState, mut command: &Command) -> ApiResult<()> {
-    while let Command::Annotated { command: inner, .. } | Command::Billed { command: inner, .. } = command {
+    while let Command::Annotated { command: inner, .. }
+    | Command::Billed { command: inner, .. }
+    | Command::Extended { command: inner, .. } = command
+    {
         command = &**inner;
     }
     if api.config.is_production && uses_mock(command) {

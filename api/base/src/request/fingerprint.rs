@@ -9,7 +9,7 @@
 //! A new field is omitted while it has its default. A new command that an older release would have
 //! received as another one gets the fingerprint of that one.
 
-use std::borrow::Cow;
+use std::{borrow::Cow, sync::Arc};
 
 use agora_domain::{
     AccountId, AccountKind, Command, Money, OrderId, PlaceOrder, SkuId, Uid,
@@ -24,7 +24,7 @@ use agora_domain::{
     invoices::BillingDetails,
     order::{OrderAction, Provider},
     payments::{PaymentCommand, ReconciliationRequest, RefundRequest, ReversalRequest},
-    purchase::PurchaseRequest,
+    purchase::{PurchaseExtras, PurchaseRequest},
     rule_request::RuleRequest,
     stock::{ReservationRequest, StockRequest, TransferCommand},
 };
@@ -95,6 +95,7 @@ enum Request<'a> {
     Team(&'a TeamRequest),
     AgentStock(&'a AgentStockRequest),
     Billed { command: Box<Self>, details: &'a BillingDetails },
+    Extended { command: Box<Self>, extras: &'a [Arc<PurchaseExtras>] },
 }
 
 /// Contents are JSON text, as the API has written it.
@@ -193,6 +194,9 @@ impl<'a> From<&'a Command> for Request<'a> {
                 Self::Annotated { command: Box::new(Self::from(&**command)), change }
             }
             Command::Billed { command, details } => Self::Billed { command: Box::new(Self::from(&**command)), details },
+            Command::Extended { command, extras } => {
+                Self::Extended { command: Box::new(Self::from(&**command)), extras }
+            }
             Command::Team(request) => Self::Team(request),
             Command::Refund(request) => Self::Refund(request),
             Command::Reconciliation(request) => Self::Reconciliation(request),

@@ -17,7 +17,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Map, Value};
 
-use super::tax_views::BillTaxesView;
+use super::{entry_views::EnteredView, tax_views::BillTaxesView};
 use crate::response::{
     money::MoneyView,
     problem::{ShortageView, write_shortages},
@@ -272,6 +272,8 @@ struct QuoteLineView<'a> {
     sku_code: &'a str,
     name: &'a str,
     picture: Option<Text<PictureHash>>,
+    #[serde(flatten)]
+    entered: Option<EnteredView>,
     /// The unit price of the buyer's tier, if the buyer is an agent who is credited the difference.
     #[serde(skip_serializing_if = "Option::is_none")]
     agent_price: Option<MoneyView>,
@@ -297,6 +299,8 @@ impl<'a> QuoteView<'a> {
             amounts: BillLineView::of(&quote.priced.bill, quote.priced.tax.as_ref(), position),
             sku_code: &line.code,
             name: &line.name,
+            // A client gets only the values that it was allowed to send.
+            entered: quote.priced.fields.get(position).and_then(|entries| EnteredView::of(entries, true)),
             picture: quote.pictures.get(position).copied().flatten().map(Text),
             agent_price: quote.priced.agent_price(position).map(MoneyView::from),
         });

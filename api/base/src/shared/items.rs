@@ -2,7 +2,12 @@
 
 use std::{borrow::Cow, fmt};
 
-use agora_domain::{SkuId, order::LINES_MAX, sku::QUANTITY_UNITS_MAX};
+use agora_domain::{
+    SkuId,
+    fields::{FieldValues, GivenValues},
+    order::LINES_MAX,
+    sku::QUANTITY_UNITS_MAX,
+};
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer};
 
@@ -15,6 +20,12 @@ use crate::request::{
 /// Maximum number of lines of an order or receipt, before lines of the same SKU are added up.
 pub const ITEMS_MAX: usize = 1_000;
 
+/// The error for lines that only move stock.
+pub const NO_FIELDS: &str = "must have no values of own fields";
+
+/// SKUs with quantities, and the values of each. The latter is empty if no line has any.
+pub type ValuedItems = (Vec<(SkuId, u32)>, Vec<Option<FieldValues>>);
+
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Item<'a> {
@@ -23,6 +34,9 @@ pub struct Item<'a> {
     sku_id: Cow<'a, str>,
     #[schemars(range(min = 1, max = QUANTITY_UNITS_MAX))]
     quantity: Whole,
+    /// The values of own fields, in orders, quotes and carts. Items with different values stay separate
+    /// lines. In an edit, an item without `fields` keeps the values that its SKU has.
+    fields: Option<GivenValues>,
 }
 
 /// All lines of a body that borrows nothing from its request.
@@ -36,7 +50,11 @@ fn lines_rule() -> String {
 
 impl<'de> Deserialize<'de> for GivenItems {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let owned = |item: Item<'_>| Item { sku_id: item.sku_id.into_owned().into(), quantity: item.quantity };
+        let owned = |item: Item<'_>| Item {
+            sku_id: item.sku_id.into_owned().into(),
+            quantity: item.quantity,
+            fields: item.fields,
+        };
         Ok(Self(Vec::deserialize(deserializer)?.into_iter().map(owned).collect()))
     }
 }
@@ -45,13 +63,20 @@ impl Unchecked for GivenItems {
     type Valid = Vec<(SkuId, u32)>;
 
     fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<Self::Valid> {
-        check_items(check, at, &self.0)
+        let (lines, values) = check_items(check, at, &self.0, false)?;
+        check.require(values.is_empty(), at, NO_FIELDS);
+        Some(lines)
     }
 }
 
-/// Checks lines and adds up those of the same SKU. SKUs keep the order of their first
-/// occurrence.
-pub fn check_items(check: &mut Check, at: fmt::Arguments<'_>, items: &[Item<'_>]) -> Option<Vec<(SkuId, u32)>> {
+/// Checks lines and adds up those with the same SKU and values. They keep the order of their first
+/// occurrence. Only an edit tells empty values from missing ones.
+pub fn check_items(
+    check: &mut Check,
+    at: fmt::Arguments<'_>,
+    items: &[Item<'_>],
+    is_edit: bool,
+) -> Option<ValuedItems> {
     if items.is_empty() {
         check.wrong(at, "WRONG_LENGTH", format_args!("must have at least one line"));
         return None;
@@ -61,6 +86,7 @@ pub fn check_items(check: &mut Check, at: fmt::Arguments<'_>, items: &[Item<'_>]
         return None;
     }
     let mut lines: Vec<(SkuId, u32)> = Vec::with_capacity(items.len().min(LINES_MAX));
+    let mut values: Vec<Option<FieldValues>> = Vec::new();
     let mut distinct = 0usize;
     for (row, item) in items.iter().enumerate() {
         let sku = check.id::<SkuId>(format_args!("{at}/{row}/sku_id"), &item.sku_id);
@@ -69,9 +95,13 @@ pub fn check_items(check: &mut Check, at: fmt::Arguments<'_>, items: &[Item<'_>]
         let (Some(sku), Some(quantity)) = (sku, quantity.and_then(|units| u32::try_from(units).ok())) else {
             continue;
         };
-        match lines.iter_mut().find(|(known, _)| *known == sku) {
+        let own = item.fields.as_ref().map(|given| given.untyped(check, &format!("{at}/{row}/fields")));
+        let own = own.filter(|own| is_edit || !own.is_empty());
+        let is_same = |at: usize| values.get(at).and_then(Option::as_ref) == own.as_ref();
+        let known = lines.iter_mut().enumerate().find(|(at, (known, _))| *known == sku && is_same(*at));
+        match known {
             // Neither quantity exceeds the limit, so their sum cannot overflow.
-            Some((_, sum)) => {
+            Some((_, (_, sum))) => {
                 *sum += quantity;
                 if *sum > QUANTITY_UNITS_MAX {
                     check.wrong(
@@ -85,6 +115,10 @@ pub fn check_items(check: &mut Check, at: fmt::Arguments<'_>, items: &[Item<'_>]
             None => {
                 distinct += 1;
                 if distinct <= LINES_MAX {
+                    if own.is_some() || !values.is_empty() {
+                        values.resize(lines.len(), None);
+                        values.push(own);
+                    }
                     lines.push((sku, quantity));
                 }
             }
@@ -93,5 +127,5 @@ pub fn check_items(check: &mut Check, at: fmt::Arguments<'_>, items: &[Item<'_>]
     if distinct > LINES_MAX {
         check.wrong(at, "TOO_MANY", format_args!("must have at most {LINES_MAX} different SKUs, has {distinct}"));
     }
-    Some(lines)
+    Some((lines, values))
 }

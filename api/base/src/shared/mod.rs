@@ -8,6 +8,7 @@ pub mod bill_views;
 pub mod billing;
 pub mod buyers;
 pub mod conditions;
+pub mod entry_views;
 pub mod items;
 pub mod opening;
 pub mod opening_stock;

@@ -7,10 +7,11 @@ use agora_domain::{
     agents::Agent,
     command::{CODE_CHARS_MAX, COUPONS_MAX, TEXT_CHARS_MAX},
     document::DocumentId,
+    fields::GivenValues,
     id::PrefixedId,
     order::PaymentMethod,
     pricing::ShippingMethod,
-    purchase::{Destination, Purchase, QUEUE_PASSES_MAX, QueuePass},
+    purchase::{Destination, Purchase, PurchaseExtras, QUEUE_PASSES_MAX, QueuePass},
 };
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -67,6 +68,8 @@ pub struct PurchaseBody<'a, User = Option<Cow<'a, str>>> {
     /// The buyer's note.
     #[schemars(length(max = TEXT_CHARS_MAX))]
     pub note: Option<String>,
+    /// The values of the order's own fields.
+    pub fields: Option<GivenValues>,
     /// Must be taken out by an endpoint that accepts it.
     #[schemars(skip)]
     pub reservation_id: Option<String>,
@@ -99,7 +102,8 @@ impl Call {
         given: PurchaseBody<'a, impl Into<Option<Cow<'a, str>>>>,
     ) -> Option<Purchase> {
         let account = given.user_id.into().and_then(|id| check.id::<AccountId>(format_args!("{at}/user_id"), &id));
-        let items = check_items(check, format_args!("{at}/items"), &given.items);
+        let (items, values) = check_items(check, format_args!("{at}/items"), &given.items, false).unzip();
+        let fields = given.fields.map(|given| given.untyped(check, &format!("{at}/fields")));
         if given.reservation_id.is_some() {
             check.wrong(format_args!("{at}/reservation_id"), "INVALID", format_args!("is only for placing one order"));
         }
@@ -122,6 +126,7 @@ impl Call {
             manual: None,
             taxed_by: None,
             cart_email: None,
+            extras: PurchaseExtras::of(fields.unwrap_or_default(), values?),
         })
     }
 

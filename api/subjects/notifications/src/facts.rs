@@ -238,7 +238,8 @@ fn summary(order: &Order, numbering: &OrderNumbering) -> MessageOrder {
     let money = |minor| Money::new(minor, order.total.currency);
     let positive = |minor| (minor > 0).then(|| money(minor));
     let bill = order.bill();
-    let lines = order.lines.iter().map(|line| MessageLine {
+    let lines = order.lines.iter().enumerate().map(|(at, line)| MessageLine {
+        fields: order.line_fields(at).to_vec(),
         name: line.name.clone(),
         quantity: line.quantity,
         unit_price: line.unit_price,
@@ -248,6 +249,7 @@ fn summary(order: &Order, numbering: &OrderNumbering) -> MessageOrder {
         order_no: numbering.number_of(order.id),
         reference: numbering.reference_of(order.id),
         placed_ms: order.created_ms(),
+        fields: order.order_fields().to_vec(),
         lines: lines.collect(),
         subtotal: bill.map_or(order.total, |bill| money(bill.items_minor())),
         discounts: bill.map(discounts).unwrap_or_default(),

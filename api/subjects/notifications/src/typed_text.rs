@@ -35,5 +35,8 @@ pub fn remove(facts: &mut Variables, medium: Medium, language: &Language) {
 
     if let Some(order) = &mut facts.order {
         order.address = None;
+        for entry in order.lines.iter_mut().flat_map(|line| &mut line.fields).chain(&mut order.fields) {
+            entry.hide_text();
+        }
     }
 }

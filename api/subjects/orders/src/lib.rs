@@ -34,6 +34,7 @@ fn endpoints() -> Vec<Endpoint> {
     [
         buyers::refused_carts::endpoints(),
         behind_gate(buyers::carts::endpoints()),
+        behind_gate(buyers::line_quote::endpoints()),
         buyers::checkout::endpoints(),
         orders::place::endpoints(),
         orders::endpoints(),

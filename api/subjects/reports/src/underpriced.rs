@@ -49,7 +49,10 @@ impl UsualPrices<'_> {
                 continue;
             }
 
-            let price = Money::new(order.list_price_minor(at as u32 + 1), order.total.currency);
+            let stated_minor = order.field_surcharge_minor(at as u32 + 1);
+            let added_minor =
+                order.tax_deduction(at).map_or(stated_minor, |deduction| deduction.net_minor(stated_minor));
+            let price = Money::new(order.list_price_minor(at as u32 + 1) - added_minor, order.total.currency);
             let far_above = |(usual, factor): (Option<Money>, i64)| {
                 usual.filter(|usual| {
                     usual.currency == price.currency && usual.minor > price.minor.saturating_mul(factor)
@@ -60,7 +63,7 @@ impl UsualPrices<'_> {
             }
 
             let on_sale = billed.filter(|billed| billed.price_list.as_deref().is_some_and(VariantSale::is_stored_in));
-            if let Some(sale_minor) = on_sale.map(|billed| billed.unit_price_minor)
+            if let Some(sale_minor) = on_sale.map(|billed| billed.unit_price_minor - added_minor)
                 && price.minor > sale_minor.saturating_mul(SALE_FACTOR)
             {
                 let sale = Money::new(sale_minor, price.currency);

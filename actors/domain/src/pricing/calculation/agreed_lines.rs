@@ -1,6 +1,6 @@
 //! The lines of an edited order, before their discounts.
 //!
-//! Added units join a line of their SKU if they have the same terms, and are otherwise a line of their
+//! Added units join a line of their SKU if they have the same values and terms, and are otherwise a line of their
 //! own. A lower quantity removes the latest units first, so it undoes an earlier addition.
 
 use super::{
@@ -12,6 +12,7 @@ use super::{
 use crate::{
     catalogue::{PriceCandidate, PriceQuery},
     document::CodedRefusal,
+    fields::values_of,
     money::Money,
     order::LINES_MAX,
     pricing::{Article, BillLine, TierUse, WHOLE_PPM, basket::AgreedLine},
@@ -22,6 +23,7 @@ impl AgreedLine {
         let prices = |line: &Self| (line.billed.unit_price_minor, line.billed.tax_rate_ppm, line.agent_minor);
         let tax = |line: &Self| (line.tax.basis.reason, line.tax.deducted_ppm);
         self.billed.sku == other.billed.sku
+            && self.article.entries == other.article.entries
             && tax(self) == tax(other)
             && prices(self) == prices(other)
             && self.offers == other.offers
@@ -54,12 +56,17 @@ fn empty_line(article: &Article, list_price_minor: i64, unit: (i64, Option<Strin
 impl EditPricing<'_> {
     pub fn lines(&self, offers: &[AgreedOffer]) -> Result<Vec<AgreedLine>, CodedRefusal> {
         let mut lines: Vec<AgreedLine> = Vec::new();
-        for (article, quantity) in &self.basket.lines {
-            let mut missing = *quantity;
-            for (at, (sku, units)) in self.agreement.order.purchased().enumerate() {
-                if sku == article.sku && missing > 0 {
-                    let mut kept = self.kept_line(offers, article, *quantity, at);
-                    kept.add(units.min(missing));
+        let order = &self.agreement.order;
+        let mut unclaimed = Vec::from_iter(order.purchased());
+        for (article, wanted) in &self.basket.lines {
+            let quantity = self.basket.quantity_of(article.sku);
+            let values = values_of(&article.entries);
+            let mut missing = *wanted;
+            for (at, (sku, units)) in unclaimed.iter_mut().enumerate() {
+                if *sku == article.sku && missing.min(*units) > 0 && values_of(order.line_fields(at)) == values {
+                    let mut kept = self.kept_line(offers, article, quantity, at);
+                    kept.add(missing.min(*units));
+                    *units -= kept.billed.quantity;
                     missing -= kept.billed.quantity;
                     lines.push(kept);
                 }
@@ -68,8 +75,7 @@ impl EditPricing<'_> {
                 continue;
             }
 
-            let mut added =
-                self.added_line(offers, article, *quantity).ok_or_else(|| no_price(article, self.basket))?;
+            let mut added = self.added_line(offers, article, quantity).ok_or_else(|| no_price(article, self.basket))?;
             added.add(missing);
             match lines.last_mut().filter(|last| last.has_terms_of(&added)) {
                 Some(last) => last.add(missing),
@@ -104,6 +110,8 @@ impl EditPricing<'_> {
         let deduction = order.tax_deduction(at);
         let list_minor = deduction.map_or(order.list_price_minor(line_id(at)), |stated| stated.list_price_minor);
         let sold_minor = deduction.map_or(order.lines[at].unit_price.minor, |stated| stated.price_minor);
+        let surcharge_minor = order.field_surcharge_minor(line_id(at));
+        let [list_minor, sold_minor] = [list_minor, sold_minor].map(|minor| minor - surcharge_minor);
         let own_price = Money::new(list_minor, article.own_price.currency);
         let buyer = self.buyer_at(date);
         let customer_level = buyer.level.as_deref();
@@ -132,11 +140,15 @@ impl EditPricing<'_> {
         let markup_minor = self.basket.markup_minor(article.sku, unit.0);
         let of_tier = |agreed: Money| {
             let agreed_minor = deduction.map_or(agreed.minor, |deduction| deduction.gross_minor(agreed.minor));
-            other_price(buyer.agent_tier.as_deref()).map_or(agreed_minor, |one| one.price.minor + markup_minor)
+            other_price(buyer.agent_tier.as_deref())
+                .map_or(agreed_minor - surcharge_minor, |one| one.price.minor + markup_minor)
         };
         let list_minor = if own_price.currency == self.basket.currency { list_minor } else { unit.0 };
         AgreedLine {
-            article: self.agreement.goods.get(at).map_or(article, |(sold, _)| sold).clone(),
+            article: Article {
+                entries: order.line_fields(at).to_vec(),
+                ..self.agreement.goods.get(at).map_or(article, |(sold, _)| sold).clone()
+            },
             billed: empty_line(article, list_minor, unit, tax.rate_ppm),
             tax,
             agent_minor: order.agent_price(line_id(at)).map(of_tier),
@@ -162,8 +174,13 @@ impl EditPricing<'_> {
         let list_price = if article.own_price.currency == basket.currency { article.own_price } else { chosen.price };
         let unit = (billed_minor(chosen.price), chosen.price_list);
         let agent_minor = billed_minor(of_tier.price) + basket.markup_minor(article.sku, unit.0);
+
+        let mut added = article.clone();
+        for entry in &mut added.entries {
+            entry.surcharge_minor = billed_minor(Money::new(entry.surcharge_minor, basket.currency));
+        }
         Some(AgreedLine {
-            article: article.clone(),
+            article: added,
             billed: empty_line(article, billed_minor(list_price), unit, tax_rate_ppm),
             tax,
             agent_minor: (basket.buyer.tier_use == TierUse::Credit).then_some(agent_minor),

@@ -42,14 +42,14 @@ pub(super) struct EditPricing<'a> {
     pub present: &'a PricingRules,
     /// The present rules with the settings and the shipping fees of the order.
     pub rules: &'a PricingRules,
-    /// Has one line for each SKU.
+    /// Has one line for each item of the request.
     pub basket: &'a Basket,
 }
 
 impl Agreement {
     /// Returns the purchased units of a SKU.
     pub fn quantity_of(&self, sku: SkuId) -> u32 {
-        self.order.purchased().filter(|(own, _)| *own == sku).map(|(_, quantity)| quantity).sum()
+        self.order.quantity_of(sku)
     }
 
     /// Prices the new contents of the order. Returns the dates that it has afterwards.

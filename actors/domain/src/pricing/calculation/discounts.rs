@@ -55,7 +55,8 @@ impl<'a> Worksheet<'a> {
             }
             PromotionType::MemberPrice => by_line(&|line| {
                 let price = promotion.member_price_minor(self.bill.lines[line].sku);
-                let price = price.map(|price| self.deducted_minor(line, price));
+                let price =
+                    price.map(|price| self.deducted_minor(line, price + self.basket.lines[line].0.surcharge_minor()));
                 price.map_or(0, |price| self.totals[line].saturating_sub(for_units(line, price)))
             }),
             PromotionType::Fixed if promotion.each == Some(true) => by_line(&|line| for_units(line, off_minor)),

@@ -86,6 +86,7 @@ pub(super) fn price_with(
     let has_flash_sale = bill.promotions.iter().any(|promotion| promotion.is_flash_sale);
     Ok(Priced {
         bill,
+        fields: basket.entries(),
         fee_parts,
         tax,
         terms,

@@ -91,8 +91,9 @@ impl<'a> Worksheet<'a> {
         };
         for (at, (article, quantity)) in basket.lines.iter().enumerate() {
             let agreed = basket.agreed.as_ref().map(|agreed| agreed.lines[at].billed.clone());
-            let line = agreed.or_else(|| sheet.line_of(article, *quantity)).ok_or_else(|| no_price(article, basket))?;
-            let line = sheet.with_own_price(line);
+            let line = agreed.or_else(|| sheet.line_of(article, basket.quantity_of(article.sku)));
+            let line = raised(line.ok_or_else(|| no_price(article, basket))?, *quantity, 0);
+            let line = raised(sheet.with_own_price(line), *quantity, article.surcharge_minor());
             let taxed = sheet.taxed(line, article, basket.agreed.as_ref().map(|agreed| &agreed.lines[at].tax));
             sheet.totals.push(check_total(taxed.line.total_minor)?);
             sheet.add_line(taxed);
@@ -138,7 +139,7 @@ impl<'a> Worksheet<'a> {
             None => self.tier_prices(),
         };
         for (line, (_, minor)) in prices.iter_mut().enumerate() {
-            *minor = self.deducted_minor(line, *minor);
+            *minor = self.deducted_minor(line, *minor + self.basket.lines[line].0.surcharge_minor());
         }
         prices
     }
@@ -148,9 +149,10 @@ impl<'a> Worksheet<'a> {
         let Some(tier) = buyer.agent_tier.as_deref().filter(|_| buyer.tier_use == TierUse::Credit) else {
             return Vec::new();
         };
-        let of_line = |(article, quantity): &(Article, u32)| {
-            let tier_minor = self.lowest_price(article, *quantity, Some(tier))?.price.minor;
-            let usual_minor = self.lowest_price(article, *quantity, None)?.price.minor;
+        let of_line = |(article, _): &(Article, u32)| {
+            let quantity = self.basket.quantity_of(article.sku);
+            let tier_minor = self.lowest_price(article, quantity, Some(tier))?.price.minor;
+            let usual_minor = self.lowest_price(article, quantity, None)?.price.minor;
             Some((article.sku, tier_minor + self.basket.markup_minor(article.sku, usual_minor)))
         };
         self.basket.lines.iter().filter_map(of_line).collect()
@@ -178,6 +180,15 @@ impl<'a> Worksheet<'a> {
     pub fn units(&self, lines: &[usize]) -> i64 {
         lines.iter().map(|line| i64::from(self.bill.lines[*line].quantity)).sum()
     }
+}
+
+/// Returns a line with this quantity, and with a surcharge in its prices.
+fn raised(mut line: BillLine, quantity: u32, surcharge_minor: i64) -> BillLine {
+    line.quantity = quantity;
+    line.list_price_minor += surcharge_minor;
+    line.unit_price_minor += surcharge_minor;
+    line.total_minor = line.unit_price_minor.saturating_mul(quantity.into());
+    line
 }
 
 fn empty_bill(rules: &PricingRules, basket: &Basket) -> Bill {

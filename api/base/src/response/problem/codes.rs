@@ -67,6 +67,7 @@ pub enum Code {
     PurchaseCapExceeded,
     PresaleQuotaExceeded,
     PresaleMixed,
+    FieldInvalid,
     CheckoutRule,
     NotDeliverable,
     PaymentMethodUnavailable,
@@ -170,7 +171,7 @@ pub enum Code {
 
 impl Code {
     /// All codes, for the documentation and the tests.
-    pub const ALL: [Self; 90] = [
+    pub const ALL: [Self; 91] = [
         Self::ValidationFailed,
         Self::UnknownParameter,
         Self::UnknownField,
@@ -198,6 +199,7 @@ impl Code {
         Self::PurchaseCapExceeded,
         Self::PresaleQuotaExceeded,
         Self::PresaleMixed,
+        Self::FieldInvalid,
         Self::CheckoutRule,
         Self::NotDeliverable,
         Self::PaymentMethodUnavailable,
@@ -293,6 +295,7 @@ impl Code {
             Self::PurchaseCapExceeded => (409, "PURCHASE_CAP_EXCEEDED", "The purchase limit is reached"),
             Self::PresaleQuotaExceeded => (409, "PRESALE_QUOTA_EXCEEDED", "The presale is sold out"),
             Self::PresaleMixed => (409, "PRESALE_MIXED", "A presale must be ordered separately"),
+            Self::FieldInvalid => (409, "FIELD_INVALID", "An own field is missing, or cannot have this value"),
             Self::CheckoutRule => (409, "CHECKOUT_RULE", "A rule of the shop rejects the order"),
             Self::NotDeliverable => (409, "NOT_DELIVERABLE", "The order cannot be shipped to this address"),
             Self::PaymentMethodUnavailable => {

@@ -18,7 +18,12 @@ use agora_api_base::{
         reply::Reply,
         schema::{about, one_of},
     },
-    shared::{bill_views::QuoteView, items::GivenItems, postal_address::AddressBody, purchase_body::PurchaseBody},
+    shared::{
+        bill_views::QuoteView,
+        items::{GivenItems, NO_FIELDS},
+        postal_address::AddressBody,
+        purchase_body::PurchaseBody,
+    },
 };
 use agora_api_orders::orders::{
     OrderView,
@@ -107,6 +112,7 @@ async fn requested_purchase(call: &mut Call) -> ApiResult<Purchase> {
     };
     let mut check = Check::default();
     let purchase = call.purchase(&mut check, "", given);
+    check.require(purchase.as_ref().is_none_or(|purchase| purchase.extras.is_none()), "/items", NO_FIELDS);
     Ok(check.done(purchase)?)
 }
 

@@ -12,6 +12,7 @@ use agora_api_base::{
         reply::Reply,
         text::Text,
     },
+    shared::entry_views::EnteredView,
 };
 use agora_domain::{
     FULFILMENT_LEVEL, Order, OrderId, SkuId,
@@ -72,6 +73,8 @@ struct ReturnableLine {
     name: String,
     #[schemars(with = "Option<PictureHash>")]
     picture: Option<String>,
+    #[serde(flatten)]
+    entered: Option<EnteredView>,
     /// Whether a promotion has added the line.
     gift: bool,
     /// Units for which a case can be opened.
@@ -108,7 +111,7 @@ fn show_returnable(call: &Call, view: &ReadView, id: OrderId) -> ApiResult<Reply
     let rules = call.api.shop.rules()?;
     let (order, mut lines) = (&orders[0], Vec::new());
     let prices = view.exchange_prices(&orders, &rules, call.api.shop.wall_ms())?;
-    for (progress, line_id) in order.line_progress().into_iter().zip(1..) {
+    for (progress, line_id) in order.line_progress().into_iter().zip(1_u32..) {
         let unit = CaseLine::of(&orders, line_id, 1).map_err(|refusal| Problem::from(&refusal))?;
         let (gift, shipped, unshipped) = (unit.is_gift(&orders), progress.free(true), progress.free(false));
         let exchanges = if shipped > 0 && order.can_exchange(line_id) {
@@ -122,6 +125,7 @@ fn show_returnable(call: &Call, view: &ReadView, id: OrderId) -> ApiResult<Reply
             sku_code: unit.sku_code,
             name: unit.name,
             picture: unit.picture,
+            entered: EnteredView::of(&call.caller.shown_entries(order.line_fields(line_id as usize - 1)), false),
             gift,
             shipped,
             unshipped,
@@ -183,7 +187,9 @@ fn choices(
     let (ids, mut skus) = (view.exchange_choices(unit.sku_id, rules)?, Vec::new());
     // A gift is replaced only by its own SKU, which comes first.
     for id in ids.into_iter().take(if unit.is_gift(orders) { 1 } else { CHOICES_MAX / orders[0].lines.len() }) {
-        skus.extend(view.sku(id)?);
+        if view.takes_values(rules, &orders[0], unit, id)? {
+            skus.extend(view.sku(id)?);
+        }
     }
     let choice = |exchange: ExchangeLine| {
         let in_stock = view.orderable_units(rules, exchange.sku_id, None)? > 0;

@@ -16,7 +16,7 @@ use agora_api_base::{
     shared::settings::settings_in,
 };
 use agora_domain::{
-    Order, OrderId, SkuId, catalogue::Product, fulfilment::Tracking, id::PrefixedId, order::LineUnits,
+    Order, OrderId, SkuId, catalogue::Product, fields::printed, fulfilment::Tracking, id::PrefixedId, order::LineUnits,
     people::Permission, sku::LocationId, stock::units_of,
 };
 use agora_papers::{ParcelPapers, PickedLine, PickingList, packing_slips, picking_list};
@@ -136,6 +136,7 @@ impl Packing {
     fn picking_list(mut self) -> ApiResult<PickingList> {
         let mut picked: BTreeMap<LocationId, BTreeMap<SkuId, Vec<(String, u64)>>> = BTreeMap::new();
         let mut awaited: BTreeMap<(LocationId, SkuId), Vec<(String, u64)>> = BTreeMap::new();
+        let mut values: BTreeMap<(LocationId, SkuId), Vec<String>> = BTreeMap::new();
         let mut omitted = Vec::new();
         for (order, parcels) in &self.orders {
             let number = self.view.short_number(order.id)?;
@@ -145,6 +146,15 @@ impl Packing {
                 reserved.insert((held.location_id, held.sku_id), u64::from(held.quantity));
             }
             for (from, lines) in parcels {
+                for &LineUnits { line_id, quantity } in lines {
+                    let at = line_id as usize - 1;
+                    let texts = printed(order.line_fields(at));
+                    for sku in units_of(&order.bundles(), [(order.lines[at].sku, 1)]).into_keys() {
+                        let of_sku = values.entry((*from, sku)).or_default();
+                        of_sku.extend(texts.iter().map(|text| format!("{number}/{line_id} ({quantity}) {text}")));
+                    }
+                }
+
                 let sold = lines.iter().map(|units| (order.lines[units.line_id as usize - 1].sku, units.quantity));
                 for (sku, units) in units_of(&order.bundles(), sold) {
                     picked.entry(*from).or_default().entry(sku).or_default().push((number.clone(), units));
@@ -165,6 +175,7 @@ impl Packing {
                     code: stored.terms.code.clone(),
                     name: stored.terms.name.clone(),
                     options,
+                    fields: values.remove(&(from, sku)).unwrap_or_default(),
                     orders,
                     awaited: awaited.remove(&(from, sku)).unwrap_or_default(),
                 });

@@ -13,6 +13,7 @@ use agora_domain::{
     address::Address,
     content::ShopLook,
     document::DocumentBody,
+    fields::printed,
     fulfilment::{Shipment, Tracking},
     invoices::InvoiceSettings,
     order::LineUnits,
@@ -49,7 +50,8 @@ pub(super) fn added_lines(view: &ReadView, addition: &Order, lines: &[LineUnits]
 
 fn packed_line(order: &Order, units: LineUnits) -> Option<PackedLine> {
     let line = order.lines.get(units.line_id.checked_sub(1)? as usize)?;
-    Some(PackedLine { code: line.code.clone(), name: line.name.clone(), quantity: units.quantity })
+    let fields = printed(order.line_fields(units.line_id as usize - 1));
+    Some(PackedLine { code: line.code.clone(), name: line.name.clone(), quantity: units.quantity, fields })
 }
 
 /// A parcel that was shipped, or is about to be.
@@ -84,6 +86,7 @@ pub(super) fn papers_for(shop: &Shop, view: &ReadView, order: &Order, parcel: Pa
         lines: parcel.lines.iter().filter_map(|units| packed_line(order, *units)).collect(),
         cash_on_delivery: order.cash_to_collect(position),
         note: order.note.clone(),
+        fields: printed(order.order_fields()),
         tracking: parcel.tracking,
     })
 }

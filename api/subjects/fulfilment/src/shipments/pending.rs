@@ -13,6 +13,7 @@ use agora_api_base::{
         text::Text,
         time::Time,
     },
+    shared::entry_views::EnteredView,
 };
 use agora_api_orders::orders::OrderView;
 use agora_domain::{
@@ -69,9 +70,11 @@ struct AddedItemView {
     sku_code: String,
     name: String,
     quantity: u32,
+    #[serde(flatten)]
+    entered: Option<EnteredView>,
 }
 
-fn added_items(rows: &ReadView, first: &Order, policies: &SkuPolicies) -> ApiResult<Vec<AddedItemView>> {
+fn added_items(call: &Call, rows: &ReadView, first: &Order, policies: &SkuPolicies) -> ApiResult<Vec<AddedItemView>> {
     let mut items = Vec::new();
     for (location_id, addition) in rows.additions_to_pack(first, policies)? {
         for units in addition.proposed_parcels(policies).into_iter().flat_map(|(_, lines)| lines) {
@@ -82,6 +85,10 @@ fn added_items(rows: &ReadView, first: &Order, policies: &SkuPolicies) -> ApiRes
                 sku_code: line.code.clone(),
                 name: line.name.clone(),
                 quantity: units.quantity,
+                entered: EnteredView::of(
+                    &call.caller.shown_entries(addition.line_fields(units.line_id as usize - 1)),
+                    false,
+                ),
             });
         }
     }
@@ -127,7 +134,7 @@ async fn respond(call: &Call, hours: u16) -> ApiResult<Reply> {
                     .into_iter()
                     .map(|(location_id, lines)| ProposedParcelView { location_id, lines })
                     .collect(),
-                added: added_items(&rows, order, &rules.policies)?,
+                added: added_items(call, &rows, order, &rules.policies)?,
                 carrier: rules.carrier_of(order),
             });
         }

@@ -1,7 +1,11 @@
 //! The blocks of an e-mail. Its text and its HTML are made from the same ones, so they say the same.
 
 use agora_api_base::kinds::{Audience, Scene};
-use agora_domain::{Money, markdown::RenderedText};
+use agora_domain::{
+    Money,
+    fields::{FieldEntry, printed},
+    markdown::RenderedText,
+};
 
 use super::{
     defaults::default_text,
@@ -243,6 +247,10 @@ fn address_panel(order: &MessageOrder, wording: &Wording<'_>) -> Option<LetterBl
     Some(LetterBlock::Panel { title: wording.word("address").to_owned(), lines })
 }
 
+fn with_fields(text: String, fields: &[FieldEntry]) -> String {
+    printed(fields).iter().fold(text, |text, field| format!("{text} · {}", one_line(field)))
+}
+
 /// The sums have the order of the storefront's.
 fn bill(order: &MessageOrder, wording: &Wording<'_>) -> LetterBlock {
     let row = |label: &str, amount: Money| LetterRow {
@@ -255,7 +263,7 @@ fn bill(order: &MessageOrder, wording: &Wording<'_>) -> LetterBlock {
     let mut items = Vec::new();
     for line in listed {
         let detail = format!("{} × {}", line.quantity, wording.money(line.unit_price));
-        items.push(LetterRow { detail, ..row(&line.name, line.total) });
+        items.push(LetterRow { detail: with_fields(detail, &line.fields), ..row(&line.name, line.total) });
     }
     if !others.is_empty() {
         let rest = Money::new(others.iter().map(|line| line.total.minor).sum(), order.total.currency);
@@ -290,7 +298,7 @@ fn bill(order: &MessageOrder, wording: &Wording<'_>) -> LetterBlock {
     let title = format!("{} {}", wording.word("order"), wording.value("order_no"));
     LetterBlock::Bill {
         title,
-        remark: format!("{} {}", wording.word("placed"), wording.value("order_date")),
+        remark: with_fields(format!("{} {}", wording.word("placed"), wording.value("order_date")), &order.fields),
         items,
         sums,
     }

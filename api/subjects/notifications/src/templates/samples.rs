@@ -19,6 +19,7 @@ pub(super) fn sample(scene: Scene, language: ShopLanguage, shop: &SendingShop) -
     let money = |minor: i64| Money::new(minor, shop.currency.unwrap_or(Currency::CNY));
     let line = |key: &'static str, quantity: u32, minor: i64| MessageLine {
         name: text(key),
+        fields: Vec::new(),
         quantity,
         unit_price: money(minor),
         total: money(minor * i64::from(quantity)),
@@ -35,6 +36,7 @@ pub(super) fn sample(scene: Scene, language: ShopLanguage, shop: &SendingShop) -
         order_no: "TEA-1042".to_owned(),
         reference: "TEA-1042".to_owned(),
         placed_ms: PLACED_MS,
+        fields: Vec::new(),
         lines: vec![line("product", 2, 2_400), line("other_product", 1, 6_800)],
         subtotal: money(11_600),
         discounts: vec![(String::new(), money(1_000))],

@@ -1,6 +1,8 @@
 //! The facts of one message. They are typed, so that each language writes them in its own format.
 
-use agora_domain::{Money, address::Address, aftersales::CaseStatus, markdown::RenderedText, people::Role};
+use agora_domain::{
+    Money, address::Address, aftersales::CaseStatus, fields::FieldEntry, markdown::RenderedText, people::Role,
+};
 
 /// A fact that a scene does not have keeps its default. Texts are plain, never escaped.
 #[derive(Clone, Debug, Default)]
@@ -116,6 +118,7 @@ pub struct MessageOrder {
     pub reference: String,
     /// Unix milliseconds.
     pub placed_ms: i64,
+    pub fields: Vec<FieldEntry>,
     pub lines: Vec<MessageLine>,
     /// The sum of the lines.
     pub subtotal: Money,
@@ -138,6 +141,7 @@ pub struct MessageOrder {
 #[derive(Clone, Debug)]
 pub struct MessageLine {
     pub name: String,
+    pub fields: Vec<FieldEntry>,
     pub quantity: u32,
     pub unit_price: Money,
     /// Before the order's discounts.

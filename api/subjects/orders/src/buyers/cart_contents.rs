@@ -14,7 +14,7 @@ use agora_api_base::{
     shared::{
         billing::BillingBody,
         buyers::check_buyer_email,
-        items::GivenItems,
+        items::{GivenItems, ValuedItems, check_items},
         postal_address::AddressBody,
         purchase_body::{CouponCodes, check_coupon_codes},
         vat_checks::verify,
@@ -26,6 +26,7 @@ use agora_domain::{
     agents::Agent,
     buyers::{Cart, CartArea, CartBilling, CartChoice, CartLine},
     document::{DocumentId, TERMS_LEVEL},
+    fields::{FieldOwner, FieldValues, GivenValues},
     pricing::{Coupon, ShippingMethod},
 };
 use schemars::JsonSchema;
@@ -60,7 +61,7 @@ pub struct NewCart {
 /// The valid lines and choices of a [`NewCart`].
 #[derive(Default, PartialEq)]
 pub struct CartContents {
-    lines: Vec<(SkuId, u32)>,
+    lines: ValuedItems,
     choices: Vec<CartChoice>,
     cheapest_shipping: bool,
 }
@@ -81,6 +82,8 @@ pub struct CartPatch {
     billing: Omittable<Option<BillingBody>>,
     /// The SKUs whose `withdrawal_exception` the buyer has confirmed. The order keeps them.
     confirmed_exceptions: Omittable<List<GivenId<SkuId>, 100>>,
+    /// The values of the order's own fields that change. Null removes one.
+    pub fields: Option<GivenValues>,
 }
 
 impl CartPatch {
@@ -134,7 +137,7 @@ pub async fn prepare_choices(call: &Call, choices: &mut Vec<CartChoice>) -> ApiR
             {
                 area.postal_code = None
             }
-            CartChoice::ConfirmedExceptions(_) => call.require_level(TERMS_LEVEL)?,
+            CartChoice::ConfirmedExceptions(_) | CartChoice::Fields(..) => call.require_level(TERMS_LEVEL)?,
             CartChoice::Billing(Some(billing)) => {
                 Box::pin(verify(call, billing.vat_id.as_deref())).await;
                 KeyVault::new(&call.api.config.keyring).conceal(&mut billing.vat_id);
@@ -145,9 +148,25 @@ pub async fn prepare_choices(call: &Call, choices: &mut Vec<CartChoice>) -> ApiR
     Ok(())
 }
 
+/// Applies a change to the values of a cart or of its line. A cart has only the fields that buyers fill in.
+pub fn changed_values(
+    call: &Call,
+    at: &str,
+    on: FieldOwner,
+    given: &GivenValues,
+    stored: &FieldValues,
+) -> ApiResult<FieldValues> {
+    let mut check = Check::default();
+    let values = call.api.shop.rules()?.fields.merge(&mut check, at, on, true, given, stored);
+    Ok(check.done(Some(values))?)
+}
+
 impl NewCart {
     pub fn into_contents(self, mut check: Check) -> ApiResult<CartContents> {
-        let lines = self.lines.and_then(|lines| check.read("/lines", lines)).unwrap_or_default();
+        let lines = self
+            .lines
+            .and_then(|lines| check_items(&mut check, format_args!("/lines"), &lines.0, false))
+            .unwrap_or_default();
 
         let patch = CartPatch {
             coupon_codes: Omittable(self.coupon_codes.map(Some)),
@@ -164,8 +183,11 @@ impl CartContents {
     /// Fills and prices a new cart.
     pub async fn fill(mut self, call: &Call, mut cart: Cart) -> ApiResult<(Cart, CartPrices)> {
         prepare_choices(call, &mut self.choices).await?;
-        let view;
-        (cart.lines, view) = self.read_lines(call).await?;
+        let (lines, view) = self.read_lines(call).await?;
+        for line in lines {
+            cart.replace_line(None, Some(line));
+        }
+        cart.check_size().map_err(|refusal| Box::new(Problem::from(&refusal)))?;
         for choice in self.choices {
             cart.choose(choice);
         }
@@ -174,7 +196,7 @@ impl CartContents {
         let pricing = call.price_basket(cart.lines.len(), move |call| {
             let mut prices = CartPrices::new(call, view, &cart)?;
             for line in &mut cart.lines {
-                line.seen_price = prices.priced.unit_price(line.sku_id).map_or(line.seen_price, Into::into);
+                line.seen_price = prices.priced.unit_price(line).map_or(line.seen_price, Into::into);
             }
             if self.cheapest_shipping {
                 prices.choose_cheapest(call, &mut cart)?;
@@ -185,7 +207,7 @@ impl CartContents {
     }
 
     async fn read_lines(&self, call: &Call) -> ApiResult<(Vec<CartLine>, ReadView)> {
-        if self.lines.is_empty() {
+        if self.lines.0.is_empty() {
             return Ok((Vec::new(), call.api.shop.read_local()?));
         }
 
@@ -203,10 +225,17 @@ impl CartContents {
     fn lines_in(&self, call: &Call, view: &ReadView) -> ApiResult<Vec<CartLine>> {
         let mut lines = Vec::new();
         let mut withdrawn = Vec::new();
-        for &(sku_id, quantity) in &self.lines {
+        let (items, values) = &self.lines;
+        for (row, &(sku_id, quantity)) in items.iter().enumerate() {
+            let mut fields = FieldValues::new();
+            if let Some(Some(given)) = values.get(row) {
+                fields =
+                    changed_values(call, &format!("/lines/{row}/fields"), FieldOwner::Line, &given.into(), &fields)?;
+            }
+
             let sku = find_sku(view, sku_id)?;
             if is_for_sale(call, view, &sku)? {
-                lines.push(CartLine { sku_id, quantity, seen_price: sku.terms.price.into() });
+                lines.push(CartLine { sku_id, quantity, seen_price: sku.terms.price.into(), fields });
             } else {
                 withdrawn.push(sku_id);
             }

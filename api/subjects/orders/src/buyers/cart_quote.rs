@@ -3,15 +3,16 @@
 use agora_actors::{CartQuote, ReadView, purchase_of};
 use agora_api_base::{
     endpoint::Call,
-    response::problem::{ApiResult, Problem},
+    response::problem::{ApiResult, Code, Problem},
 };
 use agora_api_pricing::quotes::{ShippingOptionView, shipping_options};
 use agora_domain::{
     Sku, SkuId,
-    buyers::{Cart, CartChoice, CartStatus},
+    buyers::{Cart, CartChoice, CartLine, CartStatus},
     id::PrefixedId,
     purchase::Purchase,
 };
+use serde_json::{Value, json};
 
 /// The prices of a cart in one view. A change that needs them before its write keeps them for its response.
 pub struct CartPrices {
@@ -33,6 +34,17 @@ impl CartPrices {
 
     pub fn apply_to(&self, cart: &Cart) -> bool {
         cart.status == CartStatus::Open && self.email == cart.email && self.contents == purchase_of(cart)
+    }
+
+    /// Rejects a line whose values an order would reject.
+    pub fn check_values(&self, line: &CartLine) -> ApiResult<()> {
+        let Some((quote, position)) = self.priced.quote.as_ref().zip(self.priced.position(line)) else { return Ok(()) };
+        for refusal in quote.exceeded.iter().filter(|refusal| refusal.code == Code::FieldInvalid.as_str()) {
+            if serde_json::from_str::<Value>(&refusal.details).is_ok_and(|details| details["item"] == json!(position)) {
+                return Err(Box::new(Problem::from(refusal)));
+            }
+        }
+        Ok(())
     }
 
     /// Gives the priced cart the cheapest method. Returns `None` if its own delivers, or none does.

@@ -22,6 +22,7 @@ use agora_domain::{
     AccountId, Money, OrderId, SkuId,
     buyers::{Cart, CartArea, CartLine, CartStatus},
     document::DocumentId,
+    fields::FieldValues,
     order::PaymentMethod,
     payments::ShownPaymentMethod,
     pricing::ShippingMethod,
@@ -64,6 +65,12 @@ pub struct CartView<'a> {
     order_token: Option<String>,
     /// In the order in which they were added.
     lines: Vec<CartLineView>,
+    /// The values of the order's own fields. Absent without any.
+    #[serde(skip_serializing_if = "FieldValues::is_empty")]
+    fields: FieldValues,
+    /// The keys of the order's own fields that the checkout asks for. Absent without any.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    asked_fields: Vec<String>,
     coupon_codes: Vec<String>,
     /// Its country and region decide tax and shipping fee.
     destination: Option<CartArea>,
@@ -95,6 +102,12 @@ pub struct CartView<'a> {
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "CartLine")]
 struct CartLineView {
+    /// Names a line with values in paths. Absent for other lines, which their `sku_id` names.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    id: Option<String>,
+    /// The values of own fields. Absent without any.
+    #[serde(skip_serializing_if = "FieldValues::is_empty")]
+    fields: FieldValues,
     sku_id: Text<SkuId>,
     /// The `sku_code`.
     code: String,
@@ -116,6 +129,9 @@ struct CartWarning {
     detail: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     sku_id: Option<Text<SkuId>>,
+    /// The `id` of the line whose price has changed, if it has one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cart_line_id: Option<String>,
     /// The units that can be ordered.
     #[serde(skip_serializing_if = "Option::is_none")]
     available: Option<u64>,
@@ -192,7 +208,18 @@ pub fn show_priced(call: &Call, prices: CartPrices, stored: StoredCart, success:
         for (sku, name) in lines.iter_mut().map(|line| (line.sku_id.0, &mut line.name)).chain(quoted) {
             view.translate_name(sku, name, language)?;
         }
+        for entry in priced.quote.iter_mut().flat_map(|quote| &mut quote.priced.fields).flatten() {
+            entry.translate(&rules.fields, language.tag());
+        }
     }
+
+    let mut fields = rules.cart_values(&cart);
+    let quoted = priced.quote.iter_mut().flat_map(|quote| &mut quote.priced.fields).flatten();
+    let of_lines = lines.iter_mut().flat_map(|line| line.fields.values_mut());
+    for value in fields.values_mut().chain(of_lines).chain(quoted.map(|entry| &mut entry.value)) {
+        call.caller.mask_entered(value);
+    }
+
     let is_guest = cart.account().is_none();
     let order = cart.order_no.as_deref().and_then(|number| OrderId::parse_number_or_id(number).ok());
     let order = order.filter(|_| call.principal() == Principal::GuestCart(id));
@@ -228,7 +255,10 @@ pub fn show_priced(call: &Call, prices: CartPrices, stored: StoredCart, success:
         warnings.extend(cart.destination.as_ref().and_then(|area| delivery_warning(&priced, area)));
     }
 
+    let asked = priced.quote.iter().flat_map(|quote| rules.asked_at_checkout(&quote.unasked_fields));
     let body = CartView {
+        asked_fields: asked.map(|field| field.key.clone()).collect(),
+        fields,
         id: id.into(),
         token: (is_guest && success == Success::Created && gets_guest_tokens(call, view)?)
             .then(|| call.api.tokens.carts.token(id)),
@@ -264,22 +294,28 @@ pub fn gets_guest_tokens(call: &Call, view: &ReadView) -> ApiResult<bool> {
     Ok(call.caller.is_buyer() || !approval_rules(call, view)?.needs_second_person())
 }
 
+fn own_id(line: &CartLine) -> Option<String> {
+    (!line.fields.is_empty()).then(|| line.id())
+}
+
 fn show_line(view: &ReadView, priced: &CartQuote, line: &CartLine) -> ApiResult<CartLineView> {
     // A view from before a write may lack the SKU of a simultaneous one. The write must not fail for it.
     let terms = view.sku(line.sku_id)?.map(|sku| sku.terms);
-    let sellable = priced.purchase.items.contains(&(line.sku_id, line.quantity));
+    let sellable = priced.position(line).is_some();
     // A product that is not for sale may be a draft, whose page and next price are not public.
     let product = view.product_with(line.sku_id)?.filter(|_| sellable);
     let product = product.as_ref().map(|(_, product)| product);
     let picture = product
         .and_then(|product| product.picture_of(product.variants.iter().find(|variant| variant.sku_id == line.sku_id)?));
     Ok(CartLineView {
+        id: own_id(line),
+        fields: line.fields.clone(),
         sku_id: Text(line.sku_id),
         code: terms.as_ref().map(|terms| terms.code.clone()).unwrap_or_default(),
         name: terms.as_ref().map(|terms| terms.name.clone()).unwrap_or_default(),
         quantity: line.quantity,
         sellable,
-        unit_price: priced.paid_unit_price(line.sku_id).unwrap_or(line.seen_price.into()).into(),
+        unit_price: priced.paid_unit_price(line).unwrap_or(line.seen_price.into()).into(),
         picture: picture.map(str::to_owned),
         product_slug: product.map(|product| product.slug.clone()),
     })
@@ -319,18 +355,32 @@ fn warnings(
     // A presale does not depend on the stock.
     let is_presale =
         priced.quote.as_ref().is_some_and(|quote| quote.priced.bill.presale.is_some() && quote.shortages.is_empty());
-    for &CartLine { sku_id, quantity, seen_price } in lines {
+    for (at, line) in lines.iter().enumerate() {
+        let CartLine { sku_id, seen_price, .. } = *line;
+        let is_first_of_sku = lines[..at].iter().all(|earlier| earlier.sku_id != sku_id);
         let warning = |code, detail| CartWarning { code, detail, sku_id: Some(Text(sku_id)), ..CartWarning::default() };
-        if !priced.purchase.items.contains(&(sku_id, quantity)) {
-            all.push(warning(Code::SkuNotSellable.as_str(), "no longer for sale: remove it to check out".into()));
+        if priced.position(line).is_none() {
+            let detail = "no longer for sale: remove it to check out";
+            all.extend(is_first_of_sku.then(|| warning(Code::SkuNotSellable.as_str(), detail.into())));
             continue;
         }
         let previous = Money::from(seen_price);
-        if let Some(current) = priced.changed_unit_price(sku_id, previous) {
+        if let Some(current) = priced.changed_unit_price(line, previous) {
             let changed =
                 warning(Code::PriceChanged.as_str(), format!("the price has changed from {previous} to {current}"));
-            all.push(CartWarning { previous: Some(previous.into()), current: Some(current.into()), ..changed });
+            all.push(CartWarning {
+                previous: Some(previous.into()),
+                current: Some(current.into()),
+                cart_line_id: own_id(line),
+                ..changed
+            });
         }
+        if !is_first_of_sku {
+            continue;
+        }
+
+        let quantity =
+            lines.iter().filter(|one| one.sku_id == sku_id).map(|one| one.quantity).fold(0, u32::saturating_add);
         let available = view.orderable_units(rules, sku_id, priced.purchase.account)?;
         let is_short = available < u64::from(quantity);
         if !is_presale && quantity <= quantity_max && (is_short || available <= LOW_STOCK_UNITS) {

@@ -10,10 +10,11 @@ use agora_api_base::{
     documents::{json_text, write_unkeyed},
     endpoint::{Call, Endpoint, written_document},
     request::{
+        as_sent::SentRequest,
         body::{parse, parse_or_empty},
         check::Check,
         headers::Reading,
-        inputs::Ranged,
+        inputs::{GivenId, Ranged},
     },
     response::{
         problem::{ApiResult, Code, FieldError, Problem, Success},
@@ -22,9 +23,10 @@ use agora_api_base::{
     shared::buyers::cart_access::StoredCart,
 };
 use agora_domain::{
-    AccountId, Command, KeyRef, SkuId, Uid,
-    buyers::{BuyerRequest, Cart, CartAction, CartChoice, CartLine},
+    AccountId, Command, KeyRef, Rejection, SkuId, Uid,
+    buyers::{BuyerRequest, Cart, CartAction, CartChoice, CartLine, CartStatus},
     document::{DocumentBody, DocumentOperation, DocumentRequest, TERMS_LEVEL},
+    fields::{FieldOwner, FieldValues, GivenValues},
     id::PrefixedId,
     people::Permission,
     sku::QUANTITY_UNITS_MAX,
@@ -33,9 +35,10 @@ use agora_domain::{
 use http::Method;
 use schemars::JsonSchema;
 use serde::Deserialize;
+use serde_json::{Value, json};
 
 use super::{
-    cart_contents::{CartContents, CartPatch, NewCart, check_codes, prepare_choices, remove_repeats},
+    cart_contents::{CartContents, CartPatch, NewCart, changed_values, check_codes, prepare_choices, remove_repeats},
     cart_freshness::{recent_cart, view_after},
     cart_quote::{CartPrices, find_sku, is_for_sale},
     cart_view::{CartView, show_cart, show_priced},
@@ -67,21 +70,29 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Sets the coupon codes, the destination, the shipping method, an invite code or a guest's e-mail address.")
             .body::<CartPatch>()
             .returns::<CartView>(),
+        Endpoint::write(Method::POST, "/api/v2/carts/{cart_id}/lines", "addCartLine", add_line)
+            .needs(Permission::OrdersWrite)
+            .open_to(OpenTo::AlsoCartToken)
+            .about("Adds units with the values of own fields. They join a line only if it has the same SKU and values.")
+            .body::<NewCartLine>()
+            .returns::<CartView>(),
         Endpoint::write(Method::PUT, LINE, "setCartLine", put_line)
             .needs(Permission::OrdersWrite)
             .open_to(OpenTo::AlsoCartToken)
-            .about("Sets the quantity of a SKU and accepts its current price. 0 removes the line.")
+            .about("Sets the quantity of a line and accepts its current price. 0 removes the line.")
+            .describes(line_parameter)
             .body::<CartQuantity>()
             .returns::<CartView>(),
-        Endpoint::write(Method::DELETE, LINE, "deleteCartLine", async |call: Call| set_line(&call, 0).await)
+        Endpoint::write(Method::DELETE, LINE, "deleteCartLine", async |call: Call| set_line(&call, 0, None).await)
             .needs(Permission::OrdersWrite)
             .open_to(OpenTo::AlsoCartToken)
-            .about("Removes a SKU from a cart.")
+            .about("Removes a line from a cart.")
+            .describes(line_parameter)
             .returns::<CartView>(),
         Endpoint::write(Method::POST, "/api/v2/carts/{cart_id}/merge", "mergeCarts", merge)
             .needs(Permission::OrdersWrite)
             .open_to(OpenTo::Customers)
-            .about("Moves a guest's cart into this one. A SKU that is in both gets the larger quantity.")
+            .about("Moves a guest's cart into this one. A line that is in both gets the larger quantity.")
             .body::<CartMerge>()
             .returns::<CartView>(),
     ]
@@ -92,6 +103,23 @@ pub fn endpoints() -> Vec<Endpoint> {
 struct CartQuantity {
     /// Replaces the quantity of the line. 0 removes it.
     quantity: Ranged<u32, 0, { QUANTITY_UNITS_MAX as i64 }>,
+    /// The values of own fields that change. Null removes one. The line then has another id.
+    fields: Option<GivenValues>,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct NewCartLine {
+    sku_id: GivenId<SkuId>,
+    quantity: Ranged<u32, 1, { QUANTITY_UNITS_MAX as i64 }>,
+    /// The values of own fields.
+    fields: Option<GivenValues>,
+}
+
+fn line_parameter(name: &str) -> Option<Value> {
+    let description = "The `id` of the line. For a line without values of own fields, that is the id of its SKU.";
+    let pattern = "^(lin_|sku_)[0-7][0-9a-hjkmnp-tv-z]{25}$";
+    (name == "sku_id").then(|| json!({"type": "string", "pattern": pattern, "description": description}))
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -182,9 +210,14 @@ async fn read(call: Call) -> ApiResult<Reply> {
 }
 
 async fn patch(mut call: Call) -> ApiResult<Reply> {
-    let given = parse::<CartPatch>(&call.body().await?)?;
+    let mut given = parse::<CartPatch>(&call.body().await?)?;
+    let fields = given.fields.take();
     let wants_cheapest = given.cheapest_shipping;
     let mut choices = given.into_choices(Check::default())?;
+    if let Some(given) = fields {
+        let values = changed_values(&call, "/fields", FieldOwner::Order, &given, &FieldValues::new())?;
+        choices.push(CartChoice::Fields(given.0.into_keys().collect(), values));
+    }
     prepare_choices(&call, &mut choices).await?;
 
     // The check of codes and the choice of the cheapest method depend on the cart's contents.
@@ -243,10 +276,79 @@ async fn put_line(mut call: Call) -> ApiResult<Reply> {
     let given = parse::<CartQuantity>(&call.body().await?)?;
     let mut check = Check::default();
     let quantity = check.read("/quantity", given.quantity);
-    set_line(&call, check.done(quantity)?).await
+    set_line(&call, check.done(quantity)?, given.fields).await
 }
 
-async fn set_line(call: &Call, quantity: u32) -> ApiResult<Reply> {
+async fn add_line(mut call: Call) -> ApiResult<Reply> {
+    let given = parse::<NewCartLine>(&call.body().await?)?;
+    let mut check = Check::default();
+    let sku_id = check.read("/sku_id", given.sku_id);
+    let quantity = check.read("/quantity", given.quantity);
+    let (sku_id, quantity) = check.done(sku_id.zip(quantity))?;
+    replace_line(&call, None, Some(sku_id), quantity, Some(given.fields.unwrap_or_default())).await
+}
+
+/// Adds units, or replaces the line `old_id`. Only new values are checked, so a buyer can always change a quantity.
+async fn replace_line(
+    call: &Call,
+    old_id: Option<&str>,
+    sku_id: Option<SkuId>,
+    quantity: u32,
+    given: Option<GivenValues>,
+) -> ApiResult<Reply> {
+    call.require_level(TERMS_LEVEL)?;
+    let (StoredCart { id, mut cart, .. }, view) = StoredCart::latest(call).await?;
+    let content = json_text(&(id.to_string(), old_id, sku_id.map(|id| id.to_string()), quantity, &given));
+    let sent = SentRequest::of_content(call, &view, content.as_bytes())?;
+    let key = sent.key;
+    let write = |new| {
+        let action = CartAction::ReplaceLine { old_id: old_id.map(str::to_owned), new };
+        call.write_under(key, command(id, &action, call.api.shop.wall_ms()))
+    };
+    // The leader answers a retry with its stored outcome, and rejects any change of a closed cart.
+    if quantity == 0 || sent.is_key_used() || cart.status != CartStatus::Open {
+        count_size(call, &cart)?;
+        return show_written(call, view, &write(None).await?, Success::Ok).await;
+    }
+
+    let old = old_id.and_then(|id| cart.lines.iter().find(|line| line.id() == id));
+    let missing = || Problem::not_found("line", format!("{:.30}", old_id.unwrap_or_default()));
+    let sku = find_sku(&view, sku_id.or(old.map(|line| line.sku_id)).ok_or_else(missing)?)?;
+    if !is_for_sale(call, &view, &sku)? {
+        return Err(Box::new(Problem::from(&Rejection::NotSellable(vec![sku.id]))));
+    }
+
+    let mut fields = old.map(|line| line.fields.clone()).unwrap_or_default();
+    if let Some(given) = &given {
+        // The value of a field that buyers no longer fill in is dropped, whether or not the request removes it.
+        let rules = call.api.shop.rules()?;
+        let open = rules.open_fields(FieldOwner::Line, true);
+        let is_open = |key: &String| open.iter().any(|field| field.key == *key);
+        let mut given = given.clone();
+        given.0.retain(|key, value| is_open(key) || !value.is_null());
+        fields.retain(|key, _| is_open(key));
+        fields = changed_values(call, "/fields", FieldOwner::Line, &given, &fields)?;
+    }
+    let mut line = CartLine { sku_id: sku.id, quantity, seen_price: sku.terms.price.into(), fields };
+    cart.replace_line(old_id, Some(line.clone()));
+    count_size(call, &cart)?;
+
+    let prices = call.price_basket(cart.lines.len(), move |call| CartPrices::new(call, view, &cart)).await?;
+    if given.is_some() {
+        prices.check_values(&line)?;
+    }
+    line.seen_price = prices.priced.unit_price(&line).map_or(line.seen_price, Into::into);
+    let written = write(Some(line)).await?;
+    show_predicted(call, prices, &written, Success::Ok).await
+}
+
+async fn set_line(call: &Call, quantity: u32, fields: Option<GivenValues>) -> ApiResult<Reply> {
+    let line_id = call.param("sku_id");
+    if fields.is_some() || line_id.starts_with(CartLine::ID_PREFIX) {
+        return Box::pin(replace_line(call, Some(line_id), SkuId::parse_prefixed(line_id).ok(), quantity, fields))
+            .await;
+    }
+
     let sku_id = call.id::<SkuId>("sku_id")?;
     let action = |price| CartAction::SetLine { sku_id, quantity, price };
 
@@ -256,7 +358,7 @@ async fn set_line(call: &Call, quantity: u32) -> ApiResult<Reply> {
         && quantity > 0
         && Call::is_quick_to_price(cart.lines.len() + 1)
     {
-        cart.set_line(CartLine { sku_id, quantity, seen_price: sku.terms.price.into() });
+        cart.set_line(CartLine::new(sku_id, quantity, sku.terms.price.into()));
         count_size(call, &cart)?;
 
         let request = BuyerRequest::SetCartLine { cart: id, sku_id, quantity, now_ms: call.api.shop.wall_ms() };
@@ -273,12 +375,13 @@ async fn set_line(call: &Call, quantity: u32) -> ApiResult<Reply> {
         return show_written(call, view, &write(None).await?, Success::Ok).await;
     }
 
-    cart.set_line(CartLine { sku_id, quantity, seen_price: sku.terms.price.into() });
+    let line = CartLine::new(sku_id, quantity, sku.terms.price.into());
+    cart.set_line(line.clone());
     let pricing = call.price_basket(cart.lines.len(), move |call| Ok((CartPrices::new(call, view, &cart)?, cart)));
     let (prices, cart) = pricing.await?;
     count_size(call, &cart)?;
 
-    let price = prices.priced.unit_price(sku_id).unwrap_or(sku.terms.price);
+    let price = prices.priced.unit_price(&line).unwrap_or(sku.terms.price);
     let written = write(Some(price.into())).await?;
     show_predicted(call, prices, &written, Success::Ok).await
 }

@@ -3,7 +3,7 @@
 //! This node reads the cart and makes a purchase of it. The leader places the order and closes the
 //! cart in one transaction, and only if the cart still has the version that was read.
 
-use agora_actors::{Consistency, ReadView, purchase_of};
+use agora_actors::{Consistency, ReadView, extras_of, purchase_of};
 use agora_api_base::{
     access::{identity::read, permissions::OpenTo},
     documents::json_text,
@@ -37,16 +37,17 @@ use agora_domain::{
     buyers::{BuyerRequest, Cart, Customer, NewGuest},
     command::CODE_CHARS_MAX,
     document::{DocumentId, TERMS_LEVEL},
+    fields::{FieldOwner, FieldValues, GivenValues},
     people::Permission,
     pricing::ShippingMethod,
-    purchase::{Destination, Purchase, QUEUE_PASSES_MAX},
+    purchase::{Destination, Purchase, PurchaseExtras, QUEUE_PASSES_MAX},
 };
 use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::cart_view::gets_guest_tokens;
+use super::{cart_contents::changed_values, cart_view::gets_guest_tokens};
 use crate::orders::{OrderView, hidden_codes::has_hidden_code, replies::ORDERS};
 
 /// A version that no cart has.
@@ -94,6 +95,8 @@ struct CartCheckout {
     queue_tokens: Option<Vec<String>>,
     /// The buyer's note.
     note: Option<FreeText>,
+    /// The values of the order's own fields that differ from those of the cart. Null removes one.
+    fields: Option<GivenValues>,
 }
 
 /// A valid [`CartCheckout`].
@@ -157,20 +160,25 @@ async fn check_out(mut call: Call) -> ApiResult<Reply> {
     let (bytes, billing) = take_billing(sent.clone()).map_err(|problem| with_address_errors(&call, &sent, problem))?;
     let mut given = parse::<CartCheckout>(&bytes)?;
     let accepted_terms = given.accepted_terms.take();
+    let fields = given.fields.take().unwrap_or_default();
     let chosen = given.into_choices(&call)?;
     let (StoredCart { id, version, cart }, view) = StoredCart::latest(&call).await?;
     let command =
         |version, purchase| Command::Buyer(BuyerRequest::CheckOut { cart: id, version, purchase: Box::new(purchase) });
     // The fingerprint contains the whole request and nothing of the cart, which a retry finds closed.
     let requested = Purchase { note: json_text(&(&chosen.purchase.note, &chosen.email)), ..chosen.purchase.clone() };
-    let key =
-        call.key(&billed(&call.api, command(chosen.seen_version.unwrap_or(NO_VERSION), requested), billing.clone()))?;
+    let sent_values = PurchaseExtras::of(fields.applied_to(FieldValues::new()), Vec::new());
+    let requested = command(chosen.seen_version.unwrap_or(NO_VERSION), requested).extended(&[sent_values]);
+    let key = call.key(&billed(&call.api, requested, billing.clone()))?;
+    let mut extras = None;
     let is_as_seen = chosen.seen_version.is_none_or(|seen| seen == version);
     let hides_code = has_hidden_code(&call, &cart.coupon_codes)?;
     let command = if call.is_retry(&view)? {
         command(NO_VERSION, Purchase::default())
     } else if cart.check_orderable(is_as_seen).is_ok() {
         call.check_consent(&view, accepted_terms.as_deref())?;
+        let stored = call.api.shop.rules()?.cart_values(&cart);
+        extras = extras_of(changed_values(&call, "/fields", FieldOwner::Order, &fields, &stored)?, &cart.lines);
         match complete(&call, &view, &cart, chosen, hides_code).await? {
             (purchase, None) => command(version, purchase),
             (purchase, Some(guest)) => Command::Buyer(BuyerRequest::CheckOutAsNewGuest {
@@ -191,6 +199,7 @@ async fn check_out(mut call: Call) -> ApiResult<Reply> {
         verify_for_order(&call, vat_id).await;
     }
     let is_new_guest = matches!(command, Command::Buyer(BuyerRequest::CheckOutAsNewGuest { .. }));
+    let command = command.extended(&[extras]);
     let written = call.write_under(key, billed(&call.api, command, billing)).await;
     // A guest who tries again and again in a sale must not use up the new accounts of the network.
     if is_new_guest && written.as_ref().is_err_and(|problem| problem.applied != WasApplied::Unknown) {

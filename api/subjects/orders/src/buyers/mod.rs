@@ -6,4 +6,5 @@ mod cart_quote;
 pub mod cart_view;
 pub mod carts;
 pub mod checkout;
+pub mod line_quote;
 pub mod refused_carts;

@@ -9,6 +9,7 @@ use agora_domain::{
     AccountId, OrderEvent, OrderId, OrderStatus, SkuId, Uid,
     address::Address,
     document::DocumentId,
+    fields::{FieldEntry, FieldValues},
     fulfilment::Shipment,
     order::{Line, LineUnits, Part, PaymentMethod, StaffNote},
     payments::{Payment, Refund, Reversal},
@@ -22,7 +23,7 @@ use serde_json::{Value, json};
 use super::{
     goods_views::{OrderCaseView, ReplacedOrderView, SkuUnitsView, describe_exchange, describe_hold},
     history::{ShipmentView, StepCause, cause},
-    views::ManualView,
+    views::{ManualView, sees_staff_fields},
 };
 
 /// The order as it was placed.
@@ -71,6 +72,9 @@ struct OrderLineData<'a> {
     /// Why the line has its tax. Absent without a tax policy.
     #[serde(skip_serializing_if = "Option::is_none")]
     tax_basis: Option<&'a TaxBasis>,
+    /// The values of own fields.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    fields: Option<FieldValues>,
 }
 
 /// The field that a part adds to the data of its event. The comment of a variant describes it.
@@ -102,6 +106,10 @@ enum PartField<'a> {
     KeptDepositMinor(i64),
     DepositForfeited(bool),
     StaffNote(&'a StaffNote),
+    /// The values of the order's own fields.
+    Fields(FieldValues),
+    /// After a correction, the values of each purchased line.
+    LineFields(Vec<FieldValues>),
     /// Hidden from buyers, and from keys for one account.
     Tags(&'a [String]),
     /// Present if it was placed with `POST /orders/manual`. Its buyer chooses the payment method.
@@ -165,6 +173,9 @@ pub fn describe_order(event: &OrderEvent, caller: Caller) -> Value {
     let status = event.status().as_str();
     let parts = event.parts();
     let mut fields = Vec::from_iter(parts.iter().filter_map(|part| describe_part(part, parts, caller)));
+    if let [Part::Fields(values)] = parts {
+        fields.push(PartField::LineFields(values.lines.iter().map(|line| shown_values(line, caller)).collect()));
+    }
     let mut data = match event {
         OrderEvent::Placed { id, account, lines, total, held, ttl_ms, note }
         | OrderEvent::PlacedWithPictures { id, account, lines, total, held, ttl_ms, note, .. }
@@ -172,14 +183,14 @@ pub fn describe_order(event: &OrderEvent, caller: Caller) -> Value {
             order_id: Text(*id),
             order_no: Text(id.0),
             user_id: Text(*account),
-            lines: describe_lines(lines, parts),
+            lines: describe_lines(lines, parts, caller),
             grand_total: (*total).into(),
             held: *held,
             ttl_ms: *ttl_ms,
             note,
         }),
         OrderEvent::Edited { lines, total, .. } => {
-            json!(OrderEditedData { lines: describe_lines(lines, parts), grand_total: (*total).into() })
+            json!(OrderEditedData { lines: describe_lines(lines, parts, caller), grand_total: (*total).into() })
         }
         OrderEvent::Moved { cause: why, note, .. } | OrderEvent::Stepped { cause: why, note, .. } => {
             json!(OrderStepData { status, cause: cause(*why), note })
@@ -198,16 +209,23 @@ pub fn describe_order(event: &OrderEvent, caller: Caller) -> Value {
     data
 }
 
-fn describe_lines<'a>(lines: &'a [Line], parts: &'a [Part]) -> Vec<OrderLineData<'a>> {
+fn describe_lines<'a>(lines: &'a [Line], parts: &'a [Part], caller: Caller) -> Vec<OrderLineData<'a>> {
+    let values = parts.iter().find_map(Part::as_fields);
     let described = lines.iter().enumerate().map(|(at, line)| OrderLineData {
         sku_id: Text(line.sku),
         sku_code: &line.code,
         quantity: line.quantity,
         unit_price: line.unit_price.into(),
         total: line.total.into(),
+        fields: values.map(|values| shown_values(values.of_line(at), caller)),
         tax_basis: tax_in(parts).and_then(|tax| tax.lines.get(at)),
     });
     described.collect()
+}
+
+fn shown_values(entries: &[FieldEntry], caller: Caller) -> FieldValues {
+    let shown = caller.shown_entries(entries).into_iter().filter(|entry| entry.is_public || sees_staff_fields(caller));
+    shown.map(|entry| (entry.key, entry.value)).collect()
 }
 
 fn tax_in(parts: &[Part]) -> Option<&OrderTax> {
@@ -237,6 +255,7 @@ fn describe_part<'a>(part: &'a Part, parts: &'a [Part], caller: Caller) -> Optio
         Part::KeptDeposit(shares) => PartField::KeptDepositMinor(shares.amount_minor()),
         Part::DepositForfeited => PartField::DepositForfeited(true),
         Part::StaffNote(note) => PartField::StaffNote(note),
+        Part::Fields(values) => PartField::Fields(shown_values(&values.order, caller)),
         Part::Tags(tags) => PartField::Tags(tags),
         Part::Manual { waived_minor, .. } => PartField::Manual(ManualView { waived_minor: *waived_minor }),
         Part::AttemptOpened(attempt) => PartField::OpenedPaymentId(attempt.payment.into()),

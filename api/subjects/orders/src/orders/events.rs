@@ -14,6 +14,7 @@ const RECONFIRMED: &str = "order.order.reconfirmed";
 /// Another order adds items to this one.
 const EXTENDED: &str = "order.order.extended";
 const NOTED: &str = "order.order.noted";
+const FIELDS_CHANGED: &str = "order.order.fields_changed";
 const TAGGED: &str = "order.order.tagged";
 /// A payment that does not change the status, such as cash after the delivery.
 const PAYMENT_RECEIVED: &str = "order.order.payment_received";
@@ -48,6 +49,7 @@ pub fn order_event_types() -> impl Iterator<Item = &'static str> {
         ADDRESS_CHANGED,
         NOTED,
         TAGGED,
+        FIELDS_CHANGED,
         PAYMENT_RECEIVED,
         LATE_PAID,
         ATTEMPTS_CHANGED,
@@ -102,6 +104,7 @@ pub fn order_event_type(event: &OrderEvent) -> &'static str {
             // Consumers must not see a second `created` for the same order.
             _ if from != to => ATTEMPTS_CHANGED,
             Some(Part::Address(_)) => ADDRESS_CHANGED,
+            Some(Part::Fields(_)) => FIELDS_CHANGED,
             Some(Part::Tags(_)) => TAGGED,
             Some(Part::Addition(_)) => EXTENDED,
             Some(Part::PaymentMethod(_) | Part::AttemptOpened(_) | Part::AttemptEnded(_) | Part::TransferGrace(_)) => {

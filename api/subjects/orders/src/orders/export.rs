@@ -19,6 +19,7 @@ use agora_domain::{
     Money, Order,
     annotation::{AnnotatedKind, Annotation},
     buyers::Customer,
+    fields::FieldOwner,
     fulfilment::Shipment,
     order::{Line, Part},
     people::Permission,
@@ -30,6 +31,7 @@ use agora_views::{OrderQuery, orders::OrderEntry};
 use super::{
     hidden_codes::codes_of,
     list::{Selection, with_selection},
+    views::sees_staff_fields,
 };
 
 /// Query parameters of the export: those of the list that select and sort orders, and the format.
@@ -222,6 +224,10 @@ pub async fn export_orders(call: Call) -> ApiResult<Reply> {
         query.text =
             Some(call.tables(rows.index(), move |tables| tables.order_text(&text, has_names, sees_contacts)).await?.0);
     }
+    let sees_all = sees_staff_fields(call.caller);
+    let fields = rows.own_fields()?.0.into_values().filter(|field| has_details && (sees_all || field.is_public()));
+    let fields = fields.filter(|field| matches!(field.on, FieldOwner::Order | FieldOwner::Line));
+    let keys = Vec::from_iter(fields.map(|field| field.key.clone()));
     let (caller, masks) = (call.caller, call.code_masks()?);
     download(&call, rows, "orders", format, move |rows, output| {
         let mut columns = COLUMNS.to_vec();
@@ -236,7 +242,7 @@ pub async fn export_orders(call: Call) -> ApiResult<Reply> {
                 columns.extend(further);
             }
         }
-        let mut file = TableWriter::begin(output, format, "Orders", &columns)?;
+        let mut file = TableWriter::with_fields(output, format, "Orders", &columns, &keys)?;
         let mut after = None;
         loop {
             let OrderQuery { ids, .. } = query.clone().after(after, newest_first);
@@ -276,6 +282,9 @@ pub async fn export_orders(call: Call) -> ApiResult<Reply> {
                         cells.push(percent(billed.map_or(0, |billed| billed.tax_rate_ppm)));
                         cells.extend_from_slice(shared);
                     }
+                    let entries = caller.shown_entries(&[order.order_fields(), order.line_fields(at)].concat());
+                    let find = |key: &String| entries.iter().find(|one| one.key == *key && (sees_all || one.is_public));
+                    cells.extend(keys.iter().map(|key| find(key).map(|one| one.value.to_string()).unwrap_or_default()));
                     file.row(&cells)?;
                 }
             }

@@ -83,7 +83,7 @@ struct NewManualOrder<'a> {
     #[serde(borrow)]
     #[schemars(schema_with = "PurchaseBody::<String>::json_schema")]
     order: PurchaseBody<'a>,
-    /// Replace the prices of some of the items.
+    /// Replace the prices of some of the SKUs. The surcharges of own fields are added.
     #[schemars(length(max = LINES_MAX))]
     unit_prices: Option<Vec<OwnPriceBody>>,
     /// Comes off the goods after all promotions and coupons.
@@ -200,15 +200,16 @@ fn read(call: &Call, bytes: &[u8]) -> ApiResult<(Purchase, Arc<ManualTerms>, Opt
 
 async fn place(mut call: Call) -> ApiResult<Reply> {
     let (bytes, billing) = take_billing(call.body().await?)?;
-    let (purchase, terms, seller) = read(&call, &bytes)?;
+    let (mut purchase, terms, seller) = read(&call, &bytes)?;
     if purchase.account.is_none() {
         return Err(Problem::invalid(FieldError::body("/order/user_id", "REQUIRED", "is required")));
     }
+    let extras = [purchase.extras.take()];
     let request = PurchaseRequest::PlaceManual { purchase: Box::new(purchase), terms, seller };
     if let Some(vat_id) = billing.as_ref().and_then(|billing| billing.vat_id.as_deref()) {
         verify_for_order(&call, vat_id).await;
     }
-    let written = call.write(billed(&call.api, Command::Purchase(request), billing)).await?;
+    let written = call.write(billed(&call.api, Command::Purchase(request).extended(&extras), billing)).await?;
     let Answer::Order { order, .. } = &written.answer else { return Err(odd_answer(&written)) };
     Ok(show_written(&call, Success::Created, &written)?.at(format!("{ORDERS}/{}", order.id.number())))
 }

@@ -11,6 +11,7 @@ pub(crate) mod hidden_codes;
 mod history;
 pub mod list;
 mod manual;
+mod own_fields;
 pub mod place;
 mod progress_views;
 mod removals;
@@ -98,7 +99,7 @@ pub fn endpoints() -> Vec<Endpoint> {
     reads
         .into_iter()
         .chain(steps::endpoints())
-        .chain([removals::endpoint()])
+        .chain([removals::endpoint(), own_fields::endpoint()])
         .chain(tax_corrections::endpoints())
         .chain(manual::endpoints())
         .chain(checkout_settings::endpoints())

@@ -15,7 +15,7 @@ use agora_api_base::{
     },
     shared::{
         billing::{BillingField, billed, take_billing},
-        items::GivenItems,
+        items::{GivenItems, check_items},
         postal_address::AddressBody,
         purchase_body::{CouponCodes, PurchaseBody, check_coupon_codes, check_shipping_method, read_destination},
         vat_checks::verify_for_order,
@@ -25,10 +25,11 @@ use agora_domain::{
     Answer, Command, ItemAnswer, Order,
     command::{BATCH_ORDERS_MAX, CODE_CHARS_MAX},
     document::{DocumentBody, DocumentId, TERMS_LEVEL},
+    fields::FieldValues,
     id::PrefixedId,
     people::Permission,
     pricing::ShippingMethod,
-    purchase::{NamedAgent, OrderAddition, OrderEdit, PurchaseRequest},
+    purchase::{NamedAgent, OrderAddition, OrderEdit, PurchaseExtras, PurchaseRequest},
     stock::Reservation,
 };
 use http::Method;
@@ -134,9 +135,10 @@ async fn place(mut call: Call) -> ApiResult<Reply> {
         reservation.and_then(|id| check.id::<DocumentId<Reservation>>(format_args!("/reservation_id"), &id));
     let seller = call.seller(&mut check, "", given.agent_id.take())?;
     let purchase = call.purchase(&mut check, "", given);
-    let purchase = check.done(purchase)?;
+    let mut purchase = check.done(purchase)?;
     call.check_purchase(&purchase).await?;
     call.check_without_consent().await?;
+    let extras = [purchase.extras.take()];
     let command = match (reservation.map(PrefixedId::uid), seller) {
         (None, None) => Command::place(purchase),
         // Ids can be guessed, so buyers could take each other's units.
@@ -152,6 +154,7 @@ async fn place(mut call: Call) -> ApiResult<Reply> {
             Command::Purchase(PurchaseRequest::PlaceWithAgent { purchase, agent, reservation })
         }
     };
+    let command = command.extended(&extras);
     if let Some(vat_id) = billing.as_ref().and_then(|billing| billing.vat_id.as_deref()) {
         verify_for_order(&call, vat_id).await;
     }
@@ -180,10 +183,11 @@ async fn place_many(mut call: Call) -> ApiResult<Reply> {
         purchases.extend(call.purchase(&mut check, &at, order));
     }
     // One invalid order makes the whole batch invalid.
-    let purchases = check.done(Some(purchases))?;
+    let mut purchases = check.done(Some(purchases))?;
     for purchase in &purchases {
         call.check_purchase(purchase).await?;
     }
+    let extras = Vec::from_iter(purchases.iter_mut().map(|purchase| purchase.extras.take()));
     let annotations = std::mem::take(&mut call.batch_annotations);
     let command = if sellers.iter().any(Option::is_some) {
         Command::Purchase(PurchaseRequest::PlaceManyWithAgents { purchases, sellers, annotations })
@@ -192,6 +196,7 @@ async fn place_many(mut call: Call) -> ApiResult<Reply> {
     } else {
         Command::Purchase(PurchaseRequest::PlaceAnnotated { purchases, annotations })
     };
+    let command = command.extended(&extras);
     let written = call.write(command).await?;
     let Answer::Orders(items) = &written.answer else { return Err(odd_answer(&written)) };
     let reply = batch(&call, items, &written);
@@ -216,9 +221,11 @@ async fn edit(mut call: Call) -> ApiResult<Reply> {
     let body = call.body().await?;
     let given = parse::<EditBody>(&body)?;
     let mut check = Check::default();
+    let (items, values) = check_items(&mut check, format_args!("/items"), &given.items.0, true).unwrap_or_default();
+    let extras = [PurchaseExtras::of(FieldValues::new(), values)];
     let edit = OrderEdit {
         order,
-        items: check.value("/items", given.items),
+        items,
         coupon_codes: given.coupon_codes.map(|codes| check_coupon_codes(&mut check, "", codes)),
         destination: read_destination(&mut check, "", given.address, given.address_id),
         shipping_method: check_shipping_method(&mut check, "", given.shipping_method_id),
@@ -233,7 +240,7 @@ async fn edit(mut call: Call) -> ApiResult<Reply> {
     let request = if given.reprice == Some(true) { PurchaseRequest::Reprice } else { PurchaseRequest::Edit };
     let command = |edit| Command::Purchase(request(Box::new(edit)));
     // The fingerprint has the masks, because a retry may find other codes in the order.
-    let key = call.key(&command(edit.clone()))?;
+    let key = call.key(&command(edit.clone()).extended(&extras))?;
     if let Some(sent) = edit.coupon_codes.as_mut().filter(|_| call.caller.may_be_staff) {
         let stored = identity::read(&call.api, Consistency::Linearizable, None).await?.order(order)?;
         let codes = stored.as_ref().map(codes_of).unwrap_or_default();
@@ -246,6 +253,7 @@ async fn edit(mut call: Call) -> ApiResult<Reply> {
     let is_upgrading = given.reprice == Some(true)
         && identity::read(&call.api, Consistency::Linearizable, None).await?.state().feature_level < TERMS_LEVEL;
     let command = if is_upgrading { Command::Purchase(PurchaseRequest::Edit(Box::new(edit))) } else { command(edit) };
+    let command = command.extended(&extras);
     let written = call.write_under(key, command).await?;
     show_written(&call, Success::Ok, &written)
 }
@@ -255,11 +263,12 @@ async fn add(mut call: Call) -> ApiResult<Reply> {
     let body = call.body().await?;
     let given = parse::<AdditionBody>(&body)?;
     let mut check = Check::default();
-    let items = check.value("/items", given.items);
+    let (items, values) = check_items(&mut check, format_args!("/items"), &given.items.0, false).unwrap_or_default();
+    let extras = [PurchaseExtras::of(FieldValues::new(), values)];
     let expected_total = check.value("/expected_total", given.expected_total);
     let addition = check.done(Some(OrderAddition { order, items, expected_total }))?;
 
-    let written = call.write(Command::Purchase(PurchaseRequest::Add(Box::new(addition)))).await?;
+    let written = call.write(Command::Purchase(PurchaseRequest::Add(Box::new(addition))).extended(&extras)).await?;
     let Answer::Order { order, .. } = &written.answer else { return Err(odd_answer(&written)) };
     Ok(show_written(&call, Success::Created, &written)?.at(format!("{ORDERS}/{}", order.id.number())))
 }

@@ -154,7 +154,8 @@ async fn check_not_excepted(call: &Call, id: OrderId) -> ApiResult<()> {
     let binding = orders.first().filter(|order| !order.status().awaits_payment() && !order.status().is_cancelled());
     for (line, line_id) in binding.into_iter().flat_map(|order| order.line_progress()).zip(1..) {
         if line.unshipped > 0 && view.has_excepted_goods(&orders, line_id)? {
-            let detail = format!("line {line_id} was sold without the right of withdrawal: ask the shop to cancel");
+            let detail =
+                format!("line {line_id} may be made to order, or has no right of withdrawal: ask the shop to cancel");
             return Err(Problem::new(Code::InvalidTransition, detail));
         }
     }

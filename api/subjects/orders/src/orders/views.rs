@@ -12,6 +12,7 @@ use agora_api_base::{
     shared::{
         actor_view::ActorNames,
         bill_views::{BillLineView, BillTotalsView, BillView},
+        entry_views::EnteredView,
         order_status::{Transitions, fulfilment_status, payment_and_refund_status, status_text},
     },
 };
@@ -20,6 +21,7 @@ use agora_domain::{
     agents::Agent,
     buyers::Customer,
     document::DocumentId,
+    fields::FieldEntry,
     media::PictureHash,
     order::PaymentMethod,
     people::Permission,
@@ -86,6 +88,8 @@ pub struct OrderView<'a> {
     lines: Lines<'a>,
     /// The buyer's note.
     note: &'a str,
+    #[serde(flatten)]
+    entered: Option<EnteredView>,
     /// Present if it was placed with `POST /orders/manual`. Its buyer chooses the payment method.
     #[serde(skip_serializing_if = "Option::is_none")]
     manual: Option<ManualView>,
@@ -155,6 +159,8 @@ struct OrderLineView<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     agent_price: Option<MoneyView>,
     picture: Option<Text<PictureHash>>,
+    #[serde(flatten)]
+    entered: Option<EnteredView>,
     /// Units that were refunded.
     #[serde(skip_serializing_if = "Option::is_none")]
     refunded_quantity: Option<u32>,
@@ -192,11 +198,15 @@ enum SoldTerms<'a> {
 
 #[derive(JsonSchema)]
 #[schemars(inline, with = "Vec<OrderLineView<'static>>")]
-struct Lines<'a>(&'a Order, Option<&'a Bill>);
+struct Lines<'a> {
+    order: &'a Order,
+    bill: Option<&'a Bill>,
+    reader: Option<Caller>,
+}
 
 impl Serialize for Lines<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let Self(order, bill) = self;
+        let Self { order, bill, reader } = self;
         let progress = if order.parcels().next().is_some() { order.line_progress() } else { Vec::new() };
 
         serializer.collect_seq(order.lines_with_pictures().enumerate().map(|(at, (line, picture))| {
@@ -219,6 +229,7 @@ impl Serialize for Lines<'_> {
                 },
                 agent_price: order.agent_price(line_id).map(MoneyView::from),
                 picture: picture.map(Text),
+                entered: show_entered(order.line_fields(at), *reader),
                 refunded_quantity: Some(order.refunded_quantity(line_id)).filter(|units| *units > 0),
                 removed_quantity: Some(order.removed_quantity(line_id)).filter(|units| *units > 0),
                 shipped_quantity: progress.get(at).map(|line| line.shipped),
@@ -266,7 +277,8 @@ impl<'a> OrderView<'a> {
             },
             amount_due: order.amount_due().map(MoneyView::from),
             delivery_days: detailed.and_then(Order::delivery_days),
-            lines: Lines(order, bill),
+            lines: Lines { order, bill, reader: None },
+            entered: EnteredView::of(order.order_fields(), false),
             note: &order.note,
             manual: order.manual_terms().map(|(_, waived_minor)| ManualView { waived_minor }),
             carrier: None,
@@ -298,6 +310,8 @@ impl<'a> OrderView<'a> {
         if let Some(progress) = &mut self.progress {
             progress.address = progress.address.take().map(|address| caller.shown_order_address(address));
         }
+        self.lines.reader = Some(caller);
+        self.entered = show_entered(order.order_fields(), Some(caller));
         Self { remarks: sees_remarks(caller).then(|| order.into()), ..self }
     }
 
@@ -355,6 +369,17 @@ impl<'a> OrderView<'a> {
 /// its buyer.
 pub fn sees_remarks(caller: Caller) -> bool {
     caller.account.is_none() && caller.permissions.has(Permission::OrdersRead)
+}
+
+fn show_entered(entries: &[FieldEntry], reader: Option<Caller>) -> Option<EnteredView> {
+    match reader {
+        Some(caller) => EnteredView::of(&caller.shown_entries(entries), sees_staff_fields(caller)),
+        None => EnteredView::of(entries, false),
+    }
+}
+
+pub fn sees_staff_fields(caller: Caller) -> bool {
+    !caller.is_buyer() && sees_remarks(caller)
 }
 
 /// Returns the index of the entry that last changed an order.

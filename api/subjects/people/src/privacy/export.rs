@@ -27,6 +27,7 @@ use agora_domain::{
     buyers::{Cart, Customer, CustomerIdentity, CustomerSession, ExceptionConsent, PastOrder, PastOrderList, VatCheck},
     document::{DocumentBody, ListKey},
     fields::{FieldOwner, OwnField},
+    fields::{OrderFields, printed},
     fulfilment::Shipment,
     id::PrefixedId,
     invoices::{Invoice, OrderBilling},
@@ -211,7 +212,11 @@ impl ExportReader<'_> {
         let lines = order
             .lines
             .iter()
-            .map(|line| json!({"name": line.name, "quantity": line.quantity, "total": MoneyView::from(line.total)}));
+            .enumerate()
+            .map(|(at, line)| {
+                let fields = printed(order.line_fields(at));
+                json!({"name": line.name, "quantity": line.quantity, "total": MoneyView::from(line.total), "fields": fields})
+            });
         let addresses = parts().filter_map(|part| if let Part::Address(address) = part { Some(address) } else { None });
         let tracking = "tracking/carrier tracking/tracking_no tracking/events";
         let mut shown = json!({
@@ -221,6 +226,7 @@ impl ExportReader<'_> {
             "lines": Vec::from_iter(lines),
             "total": MoneyView::from(order.total),
             "note": order.note,
+            "fields": printed(order.order_fields()),
             "addresses": Vec::from_iter(addresses),
             "payments": self.list::<Payment>(Payment::of_order(id), "provider status amount_minor currency payer")?,
             "parcels": self.list::<Shipment>(Shipment::of_order(id), tracking)?,
@@ -233,8 +239,10 @@ impl ExportReader<'_> {
             let notes =
                 parts().filter_map(|part| if let Part::StaffNote(note) = part { Some(&note.text) } else { None });
             let notes = notes.chain(order.steps.iter().map(|step| &step.note)).filter(|note| !note.is_empty());
+            let hidden = order.fields().into_iter().flat_map(OrderFields::all).filter(|entry| !entry.is_public);
             shown["internal"] = json!({
                 "tags": order.tags(),
+                "fields": Vec::from_iter(hidden.map(|entry| (&entry.label, &entry.value))),
                 "notes": Vec::from_iter(notes),
                 "annotation": self.document(AnnotatedKind::Order.annotation_id(id.0), "external_id metadata")?,
             });

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use agora_domain::{Order, OrderEvent, Uid, address::Address, buyers::Customer, order::Part};
+use agora_domain::{Order, OrderEvent, Uid, address::Address, buyers::Customer, fields::FieldValue, order::Part};
 
 pub fn erase_text(text: &mut String) {
     if !text.is_empty() {
@@ -44,6 +44,11 @@ fn redact_step<'a>(note: &mut String, parts: impl Iterator<Item = &'a mut Part>)
                 **address = Address { name: Customer::ERASED_NAME.to_owned(), country, region, ..Address::default() };
             }
             Part::StaffNote(note) => erase_text(&mut note.text),
+            Part::Fields(fields) => {
+                for entry in Arc::make_mut(fields).all_mut() {
+                    entry.value = FieldValue::Text(Customer::ERASED_NAME.to_owned());
+                }
+            }
             Part::Tags(tags) => *tags = Arc::default(),
             Part::Manual { terms, .. } => {
                 if let Some(discount) = &mut Arc::make_mut(terms).discount {
