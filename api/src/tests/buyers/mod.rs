@@ -11,6 +11,7 @@ mod handling;
 mod identities;
 mod lagging_node;
 mod limits;
+mod line_fields;
 mod mail_links;
 mod mail_rate;
 mod message_outages;

@@ -264,3 +264,17 @@ async fn unpaid_orders_with_different_numbers_cause_no_more_sms_than_the_shop_al
     buy(&bob, &sku, "bank_transfer").await;
     newest(&bench, "SMS", "order.bank_details", 3).await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_bill_of_a_paid_order_has_its_own_fields() {
+    let bench = Bench::with(Mailbox::config()).await;
+    let tea = prepare(&bench, 1_000).await;
+    let field = json!({"on": "line", "key": "card", "type": "text", "label": "Card", "access": "BUYER"});
+    bench.write(post("/api/v2/fields", field)).await.expect(201);
+
+    let (ada, _) = Shopper::customer(&bench, "ada@example.com").await;
+    ada.send(ada.line(&tea, json!({"quantity": 1, "fields": {"card": "For Grace"}}))).await.expect(200);
+    pay(&bench, &buy(&ada, &tea, "mock").await).await;
+    let (_, mail) = newest(&bench, "EMAIL", "order.paid", 1).await;
+    assert!(mail.contains("Card: For Grace"), "{mail}");
+}

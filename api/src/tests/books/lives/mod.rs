@@ -5,6 +5,7 @@
 //! some shops, and `AGORA_SEED=7` one, with all its requests in the output.
 //!
 //! Seeds from 10,000 are shops with a tax policy, whose buyers `markets` draws.
+//! In every third shop, each order has a SKU in two lines, one of them engraved for a surcharge.
 //!
 //! Some seeds also open the shop of `limits`, in which staff and agents meet the defaults of the setup.
 
@@ -94,6 +95,7 @@ struct RandomShop {
     /// Paths of the rules that change.
     shipping_template: String,
     offers: Vec<String>,
+    engraving: Option<String>,
 }
 
 /// One purchase.
@@ -193,6 +195,14 @@ impl RandomShop {
         let agent = new_agent(&bench, &bench.account(0).await).await;
         let reviewer = reviewer(&bench, "withdrawals:approve").await;
         offers.extend([gift, percent, coupon]);
+        let mut engraving = None;
+        if seed % 3 == 2 {
+            let field = json!({
+                "on": "line", "key": "engraving", "type": "text", "label": "Engraving", "access": "BUYER",
+                "surcharge": {"CNY": "333 + 50 * (value|length)"},
+            });
+            engraving = Some(create("fields", field).await.0);
+        }
         Self {
             bench,
             dice: Dice(Cell::new(seed)),
@@ -209,6 +219,7 @@ impl RandomShop {
             shipping_method,
             shipping_template,
             offers,
+            engraving,
         }
     }
 

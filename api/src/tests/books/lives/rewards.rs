@@ -26,6 +26,10 @@ impl RandomShop {
         let cart = self.attempt("carts", json!({"user_id": order["user_id"], "invite_code": code})).await.unwrap();
         let path = format!("carts/{}", text(&cart["id"]));
         for line in order["items"].as_array().unwrap() {
+            if line["fields"].is_object() {
+                self.attempt(&format!("{path}/lines"), line.clone()).await.unwrap();
+                continue;
+            }
             let put = ask(Method::PUT, &format!("/api/v2/{path}/lines/{}", text(&line["sku_id"])));
             self.bench.write(put.json(&json!({"quantity": line["quantity"]}))).await.expect(200);
         }
@@ -45,7 +49,7 @@ impl RandomShop {
         let is_untouched = order.refunds().next().is_none() && order.cases().is_empty();
         for ((line, units), line_id) in order.lines.iter().zip(order.line_progress()).zip(1..) {
             let price_minor = order.agent_price(line_id).map(|price| price.minor);
-            let has_pair = line.quantity == 2 && units.free(true) == 2;
+            let has_pair = order.quantity_of(line.sku) == 2 && units.free(true) == 2;
             if price_minor != Some(10_000 - LAMP_CREDIT_MINOR) || !has_pair || !is_untouched {
                 continue;
             }

@@ -2,7 +2,9 @@
 
 use agora_domain::{
     OrderStatus, SkuId,
+    aftersales::line_history,
     catalogue::Product,
+    fields::values_of,
     order::{Part, PaymentMethod},
 };
 
@@ -88,6 +90,10 @@ impl RandomShop {
         );
         if self.below(2) == 0 {
             lines.remove(self.below(3));
+        }
+        if self.engraving.is_some() {
+            let engraved = merge([self.pick(&lines), json!({"fields": {"engraving": "Ada"}})]);
+            lines.insert(self.below(lines.len()), engraved);
         }
 
         let order = json!({
@@ -309,8 +315,15 @@ impl RandomShop {
     /// Adds a unit and removes it again, whatever the rules have become.
     async fn edit_and_undo(&self, order: &Order) -> Option<Value> {
         let purchased = order.bill()?.lines.iter().filter(|line| !line.gift);
-        let agreed =
+        let mut agreed =
             Vec::from_iter(purchased.map(|line| json!({"sku_id": line.sku.to_string(), "quantity": line.quantity})));
+        if let Some(field) = &self.engraving {
+            for (at, item) in agreed.iter_mut().enumerate() {
+                item["fields"] = json!(values_of(order.line_fields(at)));
+            }
+            change(&self.bench, Method::PATCH, field, json!({"surcharge": {"CNY": self.pick(&["199", "483", "900"])}}))
+                .await;
+        }
         let mut more = agreed.clone();
         let at = self.below(more.len());
         more[at]["quantity"] = json!(order.lines[at].quantity + 1);
@@ -336,6 +349,9 @@ impl RandomShop {
         let before_minor = spent();
         let history = self.rows().order_with_originals(order.id).unwrap();
         let price_minor = self.rows().price_then_minor(&history, line_id as u32).unwrap();
+
+        let (first, first_id) = line_history(&history, line_id as u32).last()?;
+        let price_minor = price_minor - first.field_surcharge_minor(first_id);
 
         let case = self.exchange(life, order, line_id, other).await?;
         let is_from_sale = pair == &self.shirts
