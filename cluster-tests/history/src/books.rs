@@ -19,7 +19,7 @@ pub enum ReversalStatus {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum BooksOp {
-    /// Places an order with cash on delivery.
+    /// Places an order with cash on delivery. The second item of a SKU is engraved.
     PlaceForCash { account: String, items: Vec<(String, u32)> },
     /// Removes units from an order that is not paid in full. Lines are numbered from 1.
     Remove { order: String, line: usize, quantity: i64 },
@@ -29,4 +29,11 @@ pub enum BooksOp {
     Release { order: String },
     /// Lets the mock provider report a refund or a dispute. A reference always has the same amount.
     Reverse { payment: String, reference: String, amount: i64, status: ReversalStatus },
+    /// Creates the own field of engraved items.
+    OfferEngraving,
+}
+
+impl BooksOp {
+    /// The surcharge for one engraved unit.
+    pub const ENGRAVING: i64 = 50;
 }

@@ -344,7 +344,7 @@ fn read_answer(op: &Op, body: &Value) -> Option<Answer> {
             Answer::Payment(read_payment(body)?)
         }
         Op::Refund { .. } | Op::RetryRefund { .. } | Op::ReadRefund { .. } => Answer::Refund(read_refund(body)?),
-        Op::Warehouse(_) | Op::ReadStockCheck { .. } | Op::Books(BooksOp::Reverse { .. }) => {
+        Op::Warehouse(_) | Op::ReadStockCheck { .. } | Op::Books(BooksOp::Reverse { .. } | BooksOp::OfferEngraving) => {
             warehouse::read_answer(body)?
         }
         Op::Books(_) => Answer::Order(read_order(body)?),

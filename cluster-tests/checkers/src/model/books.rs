@@ -53,7 +53,9 @@ impl<'a> Books<'a> {
         let orders: BTreeSet<&str> = transaction.events.iter().filter_map(order_of).collect();
         require(orders.len() <= 1, || format!("it concerns several orders: {orders:?}"))?;
         let Some(order) = orders.first().copied() else {
-            return require(!matches!(request, Some(Op::Books(_))), || "it concerns no order".to_owned());
+            let needs_order =
+                matches!(request, Some(Op::Books(request)) if !matches!(request, BooksOp::OfferEngraving));
+            return require(!needs_order, || "it concerns no order".to_owned());
         };
         let created = transaction.events.iter().find(|event| event.kind == "order.order.created");
         let before = self.sale_at(order, place).or_else(|| Sale::placed(&created?.data)).ok_or("an unknown order")?;
@@ -150,7 +152,7 @@ impl<'a> Books<'a> {
                 self.sale_at(order, place).is_some_and(|sale| sale.receipts.contains(reference.as_str()))
             }
             BooksOp::Release { order } => self.sale_at(order, place).is_some_and(|sale| !sale.is_held()),
-            BooksOp::PlaceForCash { .. } | BooksOp::Remove { .. } => false,
+            BooksOp::PlaceForCash { .. } | BooksOp::Remove { .. } | BooksOp::OfferEngraving => false,
         }
     }
 
@@ -162,7 +164,7 @@ impl<'a> Books<'a> {
             BooksOp::Remove { order, .. } | BooksOp::ReceiveCash { order, .. } | BooksOp::Release { order } => {
                 self.sale_at(order, place).is_none_or(|mut sale| sale.correct(request).is_err())
             }
-            BooksOp::PlaceForCash { .. } => false,
+            BooksOp::PlaceForCash { .. } | BooksOp::OfferEngraving => false,
         }
     }
 

@@ -1,5 +1,6 @@
 //! W14: the provider reports refunds from its dashboard and disputes, while staff ship and refund the
 //! same orders. Other orders are for cash on delivery: units are removed, and the cash arrives in parts.
+//! Half of these have a SKU in two lines, one of them with a surcharge.
 //!
 //! A client plans the requests about one order and shuffles most of them. Other clients send them
 //! too, under their own keys. So reports arrive in any order, and several times.
@@ -44,6 +45,11 @@ impl Books {
     /// The first request that failed.
     pub async fn open(client: &mut Client, seed: u64) -> Result<Books, String> {
         offer_mock(client).await?;
+        let offered = client.write(BooksOp::OfferEngraving.into()).await;
+        if !matches!(offered, Reply::Yes { .. }) {
+            return Err(format!("the own field could not be created: {offered:?}"));
+        }
+
         let mut skus = Vec::new();
         for price in PRICES {
             skus.push(create_at(client, format!("books-{seed:x}-{price}"), price).await?.id);
@@ -71,7 +77,11 @@ pub(super) async fn run(task: Task) {
         let (account, items) = (task.some_account(), shop.books.some_items(task.client.rng()));
         let planned = match task.percent(55) {
             true => pay_online(&mut task, Basket { account, items, ..Basket::default() }).await,
-            false => order_for_cash(&mut task, BooksOp::PlaceForCash { account, items }).await,
+            false => {
+                let engraved = task.percent(50).then(|| (items[0].0.clone(), 2));
+                let items = items.into_iter().chain(engraved).collect();
+                order_for_cash(&mut task, BooksOp::PlaceForCash { account, items }).await
+            }
         };
         let mut requests = planned.unwrap_or_default();
         if task.percent(70) {

@@ -43,7 +43,7 @@ fn other_requests_are_rejected(truth: &RunData) {
     });
     check("its stock differs from its units", |request| {
         if let BooksOp::Remove { line, .. } = request {
-            *line = 3 - *line;
+            *line = if *line == 2 { 1 } else { 2 };
         }
     });
 }

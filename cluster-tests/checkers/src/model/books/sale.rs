@@ -14,7 +14,7 @@ struct Line<'a> {
     unit_price: i64,
     /// Units that were neither removed nor refunded before the shipment.
     units: i64,
-    /// Sums of its movements in the feed.
+    /// Sums of the movements of its SKU in the feed.
     reserved: i64,
     deducted: i64,
 }
@@ -81,7 +81,15 @@ impl<'a> Sale<'a> {
     pub(super) fn correct(&mut self, request: &'a BooksOp) -> Verdict {
         let due = self.due();
         match request {
-            BooksOp::PlaceForCash { .. } => self.is_for_cash = true,
+            BooksOp::PlaceForCash { items, .. } => {
+                self.is_for_cash = true;
+                require(items.len() == self.lines.len(), || format!("it has the lines {:?}", self.lines))?;
+                for (at, line) in self.lines.iter().enumerate() {
+                    let plain = self.lines[..at].iter().find(|earlier| earlier.sku == line.sku);
+                    let is_priced = plain.is_none_or(|plain| line.unit_price == plain.unit_price + BooksOp::ENGRAVING);
+                    require(is_priced, || format!("{line:?} has the wrong surcharge"))?;
+                }
+            }
             BooksOp::Remove { line, quantity, .. } => {
                 let all: i64 = self.lines.iter().map(|line| line.units).sum();
                 let line = self.lines.get_mut(line - 1).ok_or("there is no such line")?;
@@ -101,7 +109,7 @@ impl<'a> Sale<'a> {
                 require(self.is_held(), || format!("the order is {}", self.status))?;
                 self.must_wait = false;
             }
-            BooksOp::Reverse { .. } => return Err("a reversal is no correction".to_owned()),
+            BooksOp::Reverse { .. } | BooksOp::OfferEngraving => return Err("it is no correction".to_owned()),
         }
         Ok(())
     }
@@ -137,10 +145,11 @@ impl<'a> Sale<'a> {
 
     /// Checks the order after a transaction.
     pub(super) fn check(&self, before: &Self, request: Option<&Op>) -> Verdict {
+        let units = |sku: &str| self.lines.iter().filter(|line| line.sku == sku).map(|line| line.units).sum::<i64>();
         let is_right = |line: &Line<'_>| match (self.is_shipped, self.is_undone()) {
-            (true, _) => (line.reserved, line.deducted) == (0, line.units),
+            (true, _) => (line.reserved, line.deducted) == (0, units(line.sku)),
             (false, true) => (line.reserved, line.deducted) == (0, 0),
-            (false, false) => (line.reserved, line.deducted) == (line.units, 0),
+            (false, false) => (line.reserved, line.deducted) == (units(line.sku), 0),
         };
         let is_removal = matches!(request, Some(Op::Books(BooksOp::Remove { .. })));
         let why = if !self.lines.iter().all(is_right) {
