@@ -3,15 +3,20 @@
 import { Stepper } from '../../console/components/fields.js';
 import { t } from '../../console/lib/i18n.js';
 import { html, useEffect, useRef, useState } from '../../console/lib/ui.js';
-import { addLine, cart, prepareToAdd } from './cart.js';
+import { addLine, addWithValues, cart, prepareToAdd } from './cart.js';
+import { useLineFields } from './entered-fields.js';
 import { Failure, Notice, link, starter, useAction } from './page.js';
 import { reportAdded } from './shop-events.js';
 
-/** Outlives the form, which is rebuilt for each variant. */
+/** They outlive the form, which is rebuilt for each variant. */
 let latestQuantity = 1;
+let latestValues = {};
 
-/** @param {{ sku: string, most: string }} props */
-function AddToCart({ sku, most }) {
+/** @param {{ sku: string, most: string, fields?: string }} props */
+function AddToCart({ sku, most, fields }) {
+  const hasFields = fields !== undefined;
+  const entered = useLineFields(hasFields && sku, latestValues);
+  latestValues = entered.values;
   const max = Number(most);
   const [quantity, setChosen] = useState(Math.min(latestQuantity, max));
   const choose = (/** @type {number} */ units) => setChosen((latestQuantity = units));
@@ -25,6 +30,12 @@ function AddToCart({ sku, most }) {
   }, [outcome, problem]);
   const add = async () => {
     setOutcome(null);
+    if (hasFields) {
+      await addWithValues({ sku_id: sku, quantity, fields: entered.patch }).catch(entered.reject);
+      reportAdded(cart.value.lines, sku, quantity);
+      return setOutcome({ tone: 'good', text: t('Added to cart') });
+    }
+
     // The previous attempt may have succeeded, so its units must not be counted again.
     if (!problem?.isTemporary || !cart.value) before.current = null;
     before.current ??= await prepareToAdd(sku);
@@ -38,6 +49,7 @@ function AddToCart({ sku, most }) {
     );
   };
   return html`
+    ${entered.view}
     <form class="line" data-gap="l" ref=${form} onSubmit=${on(add)}>
       <${Stepper} label=${t('Quantity')} value=${quantity} min=${1} max=${max} onInput=${choose} />
       <button class="btn" data-kind="main" data-size="l" aria-busy=${isBusy}>

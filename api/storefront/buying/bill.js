@@ -4,7 +4,7 @@ import { Thumb } from '../../console/components/basic.js';
 import { deadline, money, number } from '../../console/lib/format.js';
 import { t } from '../../console/lib/i18n.js';
 import { html } from '../../console/lib/ui.js';
-import { useLineNames, variantOf } from './line-name.js';
+import { Entries, useLineNames, variantOf } from './line-name.js';
 import { perUnitText } from './per-unit.js';
 import { showsSavings } from './shop-rules.js';
 
@@ -34,6 +34,7 @@ export function Items({ bill, faultOf }) {
               ${named(line).title}
             </b>
             ${named(line).options}
+            <${Entries} of=${line} />
             <small class="faint">${`${line.quantity} × ${line.gift ? t('Gift') : money(line.unit_price)}`}</small>
             ${!line.gift && !bill.order_no && html`<${PerUnit} line=${line} total=${line.total} />`}
             ${faultOf?.(line)}

@@ -9,8 +9,10 @@ import { customer } from './api.js';
 import { announced } from './announced.js';
 import { PerUnit } from './bill.js';
 import { cart, loadCart, setQuantity } from './cart.js';
+import { useLineFields } from './entered-fields.js';
+import { EditForm, useForm } from './form.js';
 import { LeftOver } from './left-over.js';
-import { useLineNames } from './line-name.js';
+import { Entries, useLineNames } from './line-name.js';
 import { EmptyCart, Failure, Loaded, Notice, link, starter, useAction } from './page.js';
 import { paymentChoice, paymentMethod } from './payment.js';
 import { methodReason, warningText } from './reasons.js';
@@ -30,7 +32,7 @@ function Cart() {
     <div class="pay">
       <ul class="lines">
         ${lines.map((/** @type {any} */ line) => html`
-          <${Line} key=${line.sku_id} line=${line} quote=${shown} ...${named(line)} />
+          <${Line} key=${line.id ?? line.sku_id} line=${line} quote=${shown} ...${named(line)} />
         `)}
         ${quote?.lines
           .filter((/** @type {any} */ line) => line.gift)
@@ -92,9 +94,15 @@ function Line({ line, quote, title, options }) {
   const { isBusy, problem, run } = useAction();
   const change = (/** @type {number} */ quantity) => {
     setWanted(quantity);
-    run(() => setQuantity(sku, quantity));
+    run(() => setQuantity(line.id ?? sku, quantity));
   };
-  const priced = quote?.lines.find((/** @type {any} */ one) => one.sku_id === sku && !one.gift);
+  const [isEditing, setEditing] = useState(false);
+  const position = cart.value.lines.filter((/** @type {any} */ one) => one.sellable).indexOf(line);
+  const priced = quote?.lines[position];
+  const isOfOther = (/** @type {any} */ one) =>
+    (one.item ?? position) !== position || (one.previous && one.cart_line_id !== line.id);
+  const own = warnings().filter(one => one.sku_id === sku && !isOfOther(one));
+  const hasFields = line.sellable && (line.id || own.some(one => one.code === 'FIELD_INVALID'));
   const { amount, currency } = (showsSavings ? priced?.list_price : priced?.unit_price) ?? line.unit_price;
   const before = amount * line.quantity;
   const after = priced ? priced.total.amount - priced.discount.amount : before;
@@ -110,6 +118,7 @@ function Line({ line, quote, title, options }) {
           ${title}
         </a>
         ${options}
+        ${isEditing ? html`<${LineValues} line=${line} onClose=${() => setEditing(false)} />` : html`<${Entries} of=${priced} />`}
         <span class="dim small">
           ${isOwnPrice ? t('Your price: {amount} each', { amount: each }) : t('{amount} each', { amount: each })}
         </span>
@@ -120,11 +129,9 @@ function Line({ line, quote, title, options }) {
         ${priced?.discounts.map((/** @type {any} */ one) => html`
           <span class="good small">${`${quote.promotion_names[one.code]} · −${money(one.amount)}`}</span>
         `)}
-        ${warnings()
-          .filter(one => one.sku_id === sku)
-          .map(one => html`
-            <span class=${`small strong ${isObstacle(one) ? 'bad' : 'warn'}`}>${warningText(one)}</span>
-          `)}
+        ${own.map(one => html`
+          <span class=${`small strong ${isObstacle(one) ? 'bad' : 'warn'}`}>${warningText(one)}</span>
+        `)}
         <span class="line" data-wrap>
           ${line.sellable && html`
             <${Stepper} label=${t('Quantity of {name}', { name })} value=${isBusy ? wanted : line.quantity} min=${1} onInput=${change} />
@@ -138,6 +145,11 @@ function Line({ line, quote, title, options }) {
             onClick=${() => change(0)}>
             ${t('Remove')}
           </button>
+          ${hasFields && !isEditing && html`
+            <button type="button" class="btn" data-kind="quiet" data-size="s" onClick=${() => setEditing(true)}>
+              ${t('Edit')}
+            </button>
+          `}
         </span>
         <${Failure} of=${problem} />
       </div>
@@ -146,6 +158,18 @@ function Line({ line, quote, title, options }) {
         ${showsSavings && after < before && html`<s>${money({ amount: before, currency })}</s>`}
       </div>
     </li>
+  `;
+}
+
+/** @param {{ line: any, onClose: () => void }} props */
+function LineValues({ line, onClose }) {
+  const entered = useLineFields(line.sku_id, line.fields);
+  const form = useForm({});
+  const save = () => setQuantity(line.id ?? line.sku_id, line.quantity, entered.patch).then(onClose, entered.reject);
+  return html`
+    <${EditForm} form=${form} onSave=${save} onCancel=${onClose}>
+      ${entered.view}
+    <//>
   `;
 }
 

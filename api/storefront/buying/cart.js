@@ -33,7 +33,7 @@ function inTurn(task) {
 const unitsIn = of => of?.lines.reduce((/** @type {number} */ sum, /** @type {any} */ line) => sum + line.quantity, 0) ?? 0;
 
 /** @param {any} of a cart @param {string} sku @returns {number} */
-const quantityIn = (of, sku) => of?.lines.find((/** @type {any} */ line) => line.sku_id === sku)?.quantity ?? 0;
+const quantityIn = (of, sku) => of?.lines.find((/** @type {any} */ line) => line.sku_id === sku && !line.id)?.quantity ?? 0;
 
 /** @param {any} next */
 function remember(next) {
@@ -130,8 +130,8 @@ async function write(method, path, body) {
 /** Changes coupons, destination, shipping method or e-mail address. @param {object} fields */
 export const changeCart = fields => inTurn(() => write('PATCH', '', fields));
 
-/** @param {string} sku @param {number} quantity */
-export const setQuantity = (sku, quantity) => inTurn(() => write('PUT', `/lines/${sku}`, { quantity }));
+/** @param {string} id of the line, or of its SKU @param {number} quantity @param {object} [fields] the values that change */
+export const setQuantity = (id, quantity, fields) => inTurn(() => write('PUT', `/lines/${id}`, { quantity, fields }));
 
 /** Returns what VIES says about an id, or nothing for one that is incomplete or changes no tax. @param {string} vat_id */
 export const checkVatId = vat_id =>
@@ -189,6 +189,17 @@ export const addLine = (sku_id, quantity) =>
     if (!cart.value) await create({}).then(put);
   });
 
+/** Adds units with the values of own fields. A known cart is not loaded again, so a retry keeps its key. @param {object} line */
+export const addWithValues = line =>
+  inTurn(async () => {
+    const add = async () => {
+      if (!cart.value) await create({});
+      await write('POST', '/lines', line);
+    };
+    if (!cart.value) await load();
+    await add().catch(problem => (problem.code === 'QUOTE_STALE' ? add() : Promise.reject(problem)));
+  });
+
 /** Returns why a coupon in the cart does not apply, or nothing. @param {string} code */
 export const couponRejection = code => cart.value?.quote?.rejected.find((/** @type {any} */ one) => one.coupon_code === code);
 
@@ -206,8 +217,9 @@ export async function recoverOrder() {
   return no ? finish(no) : undefined;
 }
 
-/** Only reads of an order translate the names of its lines. @param {any} order */
+/** Only reads of an order translate the names of its lines and fields. @param {any} order */
 const hasShownNames = order =>
+  ![order, ...order.lines].some(one => one.fields) &&
   order.lines.every((/** @type {any} */ line, /** @type {number} */ at) => line.name === cart.value.quote?.lines[at]?.name);
 
 /** Places the order and returns its number. After a rejection, the cart is current again. @param {object} details */

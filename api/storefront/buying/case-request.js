@@ -21,6 +21,7 @@ import { html, useEffect, useState } from '../../console/lib/ui.js';
 import { calculate, send } from './api.js';
 import { Choices } from './choices.js';
 import { useForm } from './form.js';
+import { Entries } from './line-name.js';
 import { Failure } from './page.js';
 import { usePhotos } from './photos.js';
 
@@ -175,6 +176,7 @@ function Line({ line, returnable, choice: { kind, units, replacements }, choose 
       <${Thumb} of=${line.picture} name=${line.name} size="l" />
       <span class="two-lines">
         <b dir="auto">${line.name}</b>
+        <${Entries} of=${line} />
         <small class="faint">
           ${line.gift
             ? takesGiftAlone(returnable, kind)

@@ -15,6 +15,7 @@ import { cart, changeCart, checkOut, couponRejection, loadCartToDeliver, recover
 import { isPricedByPostcode, placeIn, useCheckoutPricing } from './checkout-pricing.js';
 import { Choices } from './choices.js';
 import { GuaranteeNotice, useReturnExceptions } from './consumer-notices.js';
+import { useOrderFields } from './entered-fields.js';
 import { useForm } from './form.js';
 import { InvitedBy } from './invitation.js';
 import { LeftOver } from './left-over.js';
@@ -77,9 +78,10 @@ async function checkOutInQueues(details, onWait) {
 const affectsPrice = (region, regions, territories) =>
   regions.includes(region.slice(0, 3)) || territories.split(' ').map(listedCode).includes(listedCode(region));
 
-/** Marks a line that cannot be ordered. @param {{ sku_id: string, gift?: unknown }} line */
-function lineFault({ sku_id, gift }) {
-  const obstacle = !gift && warnings().find(one => one.sku_id === sku_id && isObstacle(one));
+/** Marks a line that cannot be ordered. @param {{ sku_id: string, line_id: number, gift?: unknown }} line */
+function lineFault({ sku_id, line_id, gift }) {
+  const obstacle =
+    !gift && warnings().find(one => one.sku_id === sku_id && [undefined, line_id - 1].includes(one.item) && isObstacle(one));
   return obstacle && html`<small class="strong bad">${warningText(obstacle)}</small>`;
 }
 
@@ -188,6 +190,7 @@ function Checkout({
   const { values } = form;
   const exceptions = useReturnExceptions(cart.value.lines);
   const consent = useConsent();
+  const entered = useOrderFields();
   const [savesAddress, setSavesAddress] = useState(true);
   const [admittedAt, setAdmittedAt] = useState(0);
   const chosen = hasAddress ? saved.find(({ id }) => id === (values.address_id ?? saved[0].id)) : undefined;
@@ -218,6 +221,7 @@ function Checkout({
 
   const place = async () => {
     if (!(await exceptions.confirm()) || !consent.confirm()) return;
+    await entered.save();
     // The total does not include these coupons, and the summary says why.
     if (coupon_codes.some(couponRejection))
       await changeCart({ coupon_codes: coupon_codes.filter((/** @type {string} */ code) => !couponRejection(code)) });
@@ -233,7 +237,9 @@ function Checkout({
       expected_total: quote.totals.grand_total,
       accepted_terms: consent.revision,
     };
-    const no = await checkOutInQueues(details, setAdmittedAt).catch(problem => reopen(form, address, problem));
+    const no = await checkOutInQueues(details, setAdmittedAt)
+      .catch(entered.reject)
+      .catch(problem => reopen(form, address, problem));
     // A full address book must not hide the order.
     if (hasAddress && customer.value && !chosen && savesAddress) await send('POST', '/me/addresses', { address }).catch(() => {});
     await showOrder(no);
@@ -242,7 +248,8 @@ function Checkout({
     ...saved.map(one => ({ id: one.id, icon: 'house', title: one.address.name, note: addressText(one.address) })),
     { id: '', icon: 'plus', title: t('Another address') },
   ];
-  const isReady = quote && (payment || isFree) && !isFinal(obstacle) && !pricing.isBusy && (!needs_shipping || shipping_methods.length);
+  const isReady =
+    quote && (payment || isFree) && !isFinal(obstacle) && !pricing.isBusy && (!needs_shipping || shipping_methods.length);
   // § 312j (3) BGB allows nothing else on the button than the words that oblige to pay.
   const namesTotal = quote && !language().plain_order_button;
 
@@ -316,6 +323,7 @@ function Checkout({
             vatNotice=${html`<${VatAtCheckout} result=${pricing.vatResult} bill=${quote} />`}
           />
         `}
+        ${entered.view}
         <${Text} label=${t('Note for the shop (optional)')} lines="2" maxlength="200" ...${form.field('note')} />
         ${has_goods_to_ship && html`<${GuaranteeNotice} />`}
       </form>

@@ -48,3 +48,11 @@ export function useLineNames(lines) {
     };
   };
 }
+
+/** The values of the own fields of a line or an order. @param {{ of?: { field_entries?: any[] } }} props */
+export const Entries = ({ of }) =>
+  of?.field_entries?.map(({ key, label, text }) => html`
+    <small key=${key} class="dim entered" dir="auto">
+      ${label + colon() + text}
+    </small>
+  `);

@@ -13,6 +13,7 @@ import { Items, Totals } from './bill.js';
 import { Invoices } from './billing.js';
 import { CaseRequest } from './case-request.js';
 import { CasePanel } from './case.js';
+import { Entries } from './line-name.js';
 import { load, mayOpen, path, paysOnly, stepTo, token, useLiveOrder } from './live-order.js';
 import { hasNoDelivery, isHeldUp, statusOf } from './order-status.js';
 import { Failure, Loaded, Notice, link, starter, useAction } from './page.js';
@@ -65,9 +66,7 @@ function refundText({ refund_due, payment_status, payment_provider, history }) {
   if (payment_status === 'PARTIALLY_PAID') return t('The deposit is not refunded.');
   if (payment_status === 'REFUNDED') return t('Your payment has been refunded.');
   if (hasApproved) return t('This order had already ended, so we have not taken your PayPal payment.');
-  return isLikeTransfer(payment_provider) && history.at(-1).cause === 'EXPIRED'
-    ? lateTransferText()
-    : t('Nothing was charged.');
+  return isLikeTransfer(payment_provider) && history.at(-1).cause === 'EXPIRED' ? lateTransferText() : t('Nothing was charged.');
 }
 
 /** @param {{ first: any, bank: string, transfers?: string, cash?: string, methods: string, regions: string, country: string, destinations: string, billing?: string }} props */
@@ -264,6 +263,12 @@ function Order({ first, bank, transfers, cash, methods, regions, country, destin
             </div>
           `}
           ${billing !== undefined && html`<${Invoices} ...${{ order, token, regions }} offered=${billing} home=${country} />`}
+          ${order.fields && html`
+            <div class="two-lines">
+              <h2>${t('Your details')}</h2>
+              <${Entries} of=${order} />
+            </div>
+          `}
           ${order.note && html`
             <div>
               <h2>${t('Your note')}</h2>

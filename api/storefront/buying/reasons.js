@@ -172,6 +172,10 @@ export function warningText({ code, reason, available, limit, previous, current,
       return t('We can’t deliver to this address.');
     case 'CHECKOUT_RULE':
       return translations[lang.value] ?? message;
+    case 'FIELD_INVALID':
+      return ['REQUIRED', 'VALUE'].includes(reason)
+        ? t('Some details are missing or not correct.')
+        : t('One of your choices is not available.');
     case 'PRESALE_MIXED':
       return t('Presale items must be ordered on their own. Please remove the other items.');
     case 'CURRENCY_MISMATCH':

@@ -16,7 +16,10 @@ const WITHIN_REACH = ['MIN_SPEND', 'MIN_QUANTITY', 'NO_MATCHING_ITEM', 'NO_EFFEC
 
 /** Returns the warnings of the cart and of its quote. @returns {any[]} */
 export const warnings = () =>
-  [...cart.value.warnings, ...(cart.value.quote?.warnings ?? [])].map(one => ({ ...one.details, ...one }));
+  [...cart.value.warnings, ...(cart.value.quote?.warnings ?? [])]
+    .map(one => ({ ...one.details, ...one }))
+    // The checkout marks the fields of the order itself.
+    .filter(one => one.code !== 'FIELD_INVALID' || one.sku_id);
 
 /** A checkout rule disables no button, because the buyer may still meet it in the form. @param {{ code: string }} [obstacle] */
 export const isFinal = obstacle => !!obstacle && obstacle.code !== 'CHECKOUT_RULE';

@@ -7,6 +7,7 @@ import { t } from '../../console/lib/i18n.js';
 import { html, useState } from '../../console/lib/ui.js';
 import { send } from './api.js';
 import { useForm } from './form.js';
+import { Entries } from './line-name.js';
 import { Failure, Notice, link, starter } from './page.js';
 import { shopRules } from './shop-rules.js';
 
@@ -108,11 +109,12 @@ export function OrderWithdrawal({ returnable, token, onClose, onDone }) {
       <fieldset>
         <legend>${t('Which items?')}</legend>
         <ul class="records returned">
-          ${lines.map(({ line_id, name, picture, max, quantity, isExcepted }) => html`
+          ${lines.map(({ line_id, name, picture, max, quantity, isExcepted, field_entries }) => html`
             <li key=${line_id}>
               <${Thumb} of=${picture} name=${name} size="l" />
               <span class="two-lines">
                 <b dir="auto">${name}</b>
+                <${Entries} of=${{ field_entries }} />
                 ${isExcepted && html`<small class="faint">${t('Sold without the right of withdrawal')}</small>`}
               </span>
               ${!isExcepted && html`

@@ -7,6 +7,7 @@ use agora_actors::ShopRules;
 use agora_api_base::response::problem::ApiResult;
 use agora_domain::{
     document::DocumentId,
+    fields::FieldOwner,
     fulfilment::{CarrierCode, KNOWN_CARRIERS, TrackingNo},
     order::PaymentMethod,
     pricing::{FlashSale, RuleSet, SAME_PLACES, ShippingZone},
@@ -92,10 +93,20 @@ pub fn quantity_max(variant: &ShownVariant, rules: &ShopRules) -> u64 {
     cap.into_iter().chain(rules.checkout.line_quantity_max.map(u64::from)).fold(units, u64::min)
 }
 
-pub fn add_to_cart(visit: &Visit, variant: &ShownVariant, rules: &ShopRules) -> Markup {
+/// Whether buyers fill in own fields when they add a variant to the cart.
+pub fn asks_fields(rows: &StoreRows, variant: Option<&ShownVariant>) -> ApiResult<bool> {
+    let rules = &rows.offers.rules;
+    let fields = rules.open_fields(FieldOwner::Line, true);
+    let Some(variant) = variant.filter(|_| !fields.is_empty()) else { return Ok(false) };
+
+    let goods = rows.view().goods_facts(variant.sku_id)?;
+    Ok(fields.iter().any(|field| rules.conditions.asks(field, &goods)))
+}
+
+pub fn add_to_cart(visit: &Visit, variant: &ShownVariant, rules: &ShopRules, has_fields: bool) -> Markup {
     let most = quantity_max(variant, rules);
     html! {
-        div.add data-module=(module_address("add-to-cart")) data-sku=(variant.sku_id) data-most=(most) {
+        div.add data-module=(module_address("add-to-cart")) data-sku=(variant.sku_id) data-most=(most) data-fields[has_fields] {
             noscript { (needs_scripts(visit)) }
         }
     }

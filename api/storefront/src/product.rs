@@ -29,6 +29,7 @@ pub struct ProductPageContent<'a> {
     pub rules: &'a ShopRules,
     /// Whether buyers can ask to be told when a variant is back.
     pub announces_stock: bool,
+    pub asks_fields: bool,
 }
 
 /// Returns the variant that the address names, or else the default one.
@@ -39,7 +40,7 @@ pub fn chosen_variant<'a>(visit: &Visit, product: &'a ShownProduct) -> Option<&'
 }
 
 pub fn product_page(visit: &Visit, shop: &ShopFrame, view: &ProductPageContent<'_>) -> (PageHead, Markup) {
-    let ProductPageContent { product, categories, related, rules, announces_stock } = *view;
+    let ProductPageContent { product, categories, related, rules, announces_stock, asks_fields } = *view;
     let content = &product.content;
     let chosen = chosen_variant(visit, product);
     let price = chosen.map(|variant| price_text(variant.price, shop.currency, visit.formats)).unwrap_or_default();
@@ -74,7 +75,7 @@ pub fn product_page(visit: &Visit, shop: &ShopFrame, view: &ProductPageContent<'
                     }
                 }
                 (options(visit, product, chosen, &path))
-                @if let Some(variant) = orderable { (add_to_cart(visit, variant, rules)) }
+                @if let Some(variant) = orderable { (add_to_cart(visit, variant, rules, asks_fields)) }
                 p.stock data-tone=[chosen.filter(|one| is_scarce(one.available_units)).map(|_| "warn")] {
                     (icon("package")) (stock)
                 }
