@@ -1,14 +1,24 @@
 // A line of an order in a refund, parcel or case.
 
+import { colon } from '../lib/i18n.js';
 import { html } from '../lib/ui.js';
 import { Thumb } from './basic.js';
 
+/** The values of own fields. @param {{ of?: import('../types').FieldEntry[] }} props */
+export const Entries = ({ of }) =>
+  of?.map(({ key, label, text }) => html`
+    <small key=${key} class="entered" dir="auto">
+      ${label + colon() + text}
+    </small>
+  `);
+
 /** @param {{ of: import('../types').OrderLine, note: string, children: any }} props */
-export const ItemLine = ({ of: { name, picture }, note, children }) => html`
+export const ItemLine = ({ of: { name, picture, field_entries }, note, children }) => html`
   <div class="line item-line" data-gap="l">
     <${Thumb} of=${picture} name=${name} />
     <span class="two-lines">
       <b class="strong">${name}</b>
+      <${Entries} of=${field_entries} />
       <small class="faint">${note}</small>
     </span>
     <span class="end">${children}</span>

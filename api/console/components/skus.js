@@ -12,7 +12,17 @@ import { Count, Minor } from './inputs.js';
 export { useSkus };
 
 /** @typedef {import('../types').StockLevel} StockLevel */
-/** @typedef {{ sku_id: string, quantity: number }} Units */
+/** @typedef {{ sku_id: string, quantity: number, fields?: Record<string, unknown> }} Units */
+
+/** Returns a text that is equal for lines with the same SKU and values. @param {{ sku_id: string, fields?: object }} line */
+export const lineKey = ({ sku_id, fields = {} }) =>
+  JSON.stringify([
+    sku_id,
+    Object.entries(fields)
+      .filter(([, value]) => value !== null)
+      .map(([key, value]) => [key, Array.isArray(value) ? [...value].sort() : String(value).trim()])
+      .sort(),
+  ]);
 
 const PAGE_ROWS = 25;
 
@@ -49,15 +59,16 @@ export const SkuLabel = ({ of, note, fault }) => html`
  * SKUs with their quantities: a cart, gifts, or the contents of a bundle.
  * @param {{ value: Units[], onInput: (next: Units[]) => void, shortages?: { sku_id: string, available: number }[],
  *   priced?: import('../types').QuoteLine[], beside?: (sku: StockLevel) => any, [more: string]: any }} props `beside` renders a further field of a row.
+ * `below` renders the own fields of the row at a position. A SKU with values gets another row when it is picked again.
  * With `hidesOwnPrices`, only the rows of `priced` have a price.
  */
-export function Quantities({ value, onInput, shortages = [], priced = [], beside, hidesOwnPrices, ...finder }) {
+export function Quantities({ value, onInput, shortages = [], priced = [], beside, below, hidesOwnPrices, ...finder }) {
   const skus = useSkus(value.map(line => line.sku_id));
   /** @param {number} at @param {number} quantity */
   const put = (at, quantity) => onInput(quantity ? value.with(at, { ...value[at], quantity }) : value.toSpliced(at, 1));
   /** @param {StockLevel} sku */
   const add = ({ sku_id }) => {
-    const at = value.findIndex(line => line.sku_id === sku_id);
+    const at = value.findIndex(line => lineKey(line) === lineKey({ sku_id }));
     if (at < 0) onInput([...value, { sku_id, quantity: 1 }]);
     else put(at, value[at].quantity + 1);
   };
@@ -67,10 +78,10 @@ export function Quantities({ value, onInput, shortages = [], priced = [], beside
       <ul class="picked">
         ${value.map(({ sku_id, quantity }, at) => {
           const short = shortages.find(one => one.sku_id === sku_id);
-          const line = priced.find(one => one.sku_id === sku_id && !one.gift);
+          const line = priced.find(one => lineKey(one) === lineKey(value[at]) && !one.gift);
           const plainNote = hidesOwnPrices ? skus[sku_id]?.sku_code : undefined;
           return html`
-            <li key=${sku_id}>
+            <li key=${sku_id + value.slice(0, at).filter(one => one.sku_id === sku_id).length}>
               <${SkuLabel}
                 of=${skus[sku_id]}
                 note=${line ? `${money(line.unit_price)} · ${line.sku_code}` : plainNote}
@@ -82,6 +93,7 @@ export function Quantities({ value, onInput, shortages = [], priced = [], beside
                 value=${quantity}
                 onInput=${(/** @type {number} */ next) => put(at, next)}
               />
+              ${below?.(at)}
             </li>
           `;
         })}

@@ -1,7 +1,7 @@
 // Parcels and after-sales cases, as far as the console and the storefront treat them alike.
 
 import { money } from './format.js';
-import { t } from './i18n.js';
+import { colon, comma, t } from './i18n.js';
 import { lineOf } from './orders.js';
 
 /** @typedef {import('../types').Parcel} Shipment */
@@ -53,7 +53,13 @@ export const unitsOf = lines => lines.reduce((sum, line) => sum + line.quantity,
 
 /** @param {import('../types').Order} order @param {LineUnits[]} lines */
 export const contentsOf = (order, lines) =>
-  lines.map(line => `${line.quantity} × ${lineOf(order, line.line_id)?.name}`).join(' · ');
+  lines.map(line => `${line.quantity} × ${nameWithValues(lineOf(order, line.line_id))}`).join(' · ');
+
+/** @param {{ name: string, field_entries?: import('../types').FieldEntry[] }} [line] */
+export function nameWithValues(line) {
+  const values = line?.field_entries?.map(({ label, text }) => label + colon() + text).join(comma());
+  return values ? `${line?.name} (${values})` : line?.name;
+}
 
 /** Returns the lines for which units were chosen. @param {Record<string, number>} units by the id of the line */
 export const chosenLines = units =>

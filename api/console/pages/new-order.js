@@ -16,12 +16,14 @@ import { Period, Text } from '../components/fields.js';
 import { CustomerField } from '../components/finder.js';
 import { useDraft, useGuard } from '../components/form.js';
 import { Code, Minor, Optional } from '../components/inputs.js';
+import { FieldValues, useOwnFields } from '../components/own-fields.js';
 import { Card, Page } from '../components/page.js';
 import { Quantities } from '../components/skus.js';
 import { Empty, Reason } from '../components/state.js';
 import { NewCustomer } from './customer/new.js';
 import { IMPERSONAL, useDelivery } from './new-order/delivery.js';
 import { Terms, termsOf } from './new-order/terms.js';
+import { useItemFields } from './order/own-fields.js';
 
 /** @typedef {import('../types').Customer} Customer */
 
@@ -61,6 +63,8 @@ function Draft({ restock }) {
   const path = restock ? `/agents/${restock}/restocks` : '/orders/manual';
   const maySetPrices = !restock && may('refunds:write');
   const terms = termsOf(values);
+  const below = useItemFields(field, items);
+  const ownFields = useOwnFields('order');
   const paysLater = !restock && !['balance', 'cash_on_delivery'].includes(payment_provider);
   /** @param {object} order */
   const bodyOf = order => (restock ? order : { order, ...terms, ...(paysLater && { time_to_pay: values.time_to_pay }) });
@@ -73,7 +77,7 @@ function Draft({ restock }) {
   useGuard(items.length > 0 && !busy);
   const purchase = {
     items,
-    ...(!restock && { user_id: customer?.id, coupon_codes: split(values.coupon_codes ?? '') }),
+    ...(!restock && { user_id: customer?.id, fields: values.fields, coupon_codes: split(values.coupon_codes ?? '') }),
     ...(!isBound && values.agent_id && { agent_id: values.agent_id }),
     ...delivery.fields,
   };
@@ -135,6 +139,7 @@ function Draft({ restock }) {
                 autofocus
                 ...${field('items', t('Add a product'))}
                 priced=${quote?.lines}
+                below=${restock ? undefined : below}
                 priceOf=${
                   restock
                     ? undefined
@@ -147,7 +152,9 @@ function Draft({ restock }) {
                         <${Minor}
                           unseen
                           currency=${price.currency}
-                          placeholder=${major(quote?.lines.find(line => line.sku_id === sku_id)?.unit_price ?? price)}
+                          placeholder=${major(
+                            quote?.lines.find(line => line.sku_id === sku_id && !line.fields)?.unit_price ?? price,
+                          )}
                           ...${field(`prices/${sku_id}`, t('Price of {name}', { name }))}
                         />
                       `
@@ -193,6 +200,7 @@ function Draft({ restock }) {
               }
             />
             ${paysLater && html`<${Period} ...${field('time_to_pay', t('Time to pay'))} />`}
+            ${!restock && html`<${FieldValues} fields=${ownFields} field=${field} />`}
             <${Text} lines=${2} ...${field('note', t('Note'))} help=${t('The buyer sees it.')} />
           </div>
           <div class="card-part explain" aria-live="polite" aria-busy=${isPricing}>

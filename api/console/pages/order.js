@@ -14,6 +14,7 @@ import { AddressLines } from '../components/address.js';
 import { Annotation } from '../components/annotation.js';
 import { AsOf, PastBanner, UnloadedPast } from '../components/as-of.js';
 import { Badge, Copy, Icon, Money, OrderNo, Thumb, Time, Tool } from '../components/basic.js';
+import { Entries } from '../components/item-line.js';
 import { logEntry } from '../components/log-entry.js';
 import { Applied, priceListName, Totals } from '../components/bill.js';
 import { FormDialog } from '../components/dialog-form.js';
@@ -31,6 +32,7 @@ import { Consent } from './order/consent.js';
 import { AddItems, EditOrder, isEditable, isExtendable } from './order/edit.js';
 import { Cases, Parcels, ReplacementNotice, RevocationNotice } from './order/fulfilment.js';
 import { Deadlines, History, Progress } from './order/history.js';
+import { OrderFields } from './order/own-fields.js';
 import { hasPayLink, PayLink } from './order/pay-link.js';
 import { Invoices } from './order/invoices.js';
 import { VatCheck } from './order/vat-check.js';
@@ -184,6 +186,7 @@ function Present({ no }) {
               <p class="small pre">${order.note}</p>
             <//>
           `}
+          <${OrderFields} order=${order} />
           <${Deadlines} order=${order} />
           <${Tags} order=${order} />
           <${Annotation} of=${order} />
@@ -259,6 +262,7 @@ const Lines = ({ order, onEdit }) => html`
                       .filter(Boolean)
                       .join(' · ')}
                   </span>
+                  <${Entries} of=${line.field_entries} />
                   <${Unsold} order=${order} line=${line} />
                 </span>
               </span>

@@ -87,7 +87,11 @@ export function CaseView({ one, onDecide }) {
       `}
       <div class="stack case-lines">
         ${one.lines.map(line => html`
-          <${Line} key=${line.line_id} of=${line} isUndecided=${one.status === 'REQUESTED'} />
+          <${Line}
+            key=${line.line_id}
+            of=${{ ...line, field_entries: order?.lines[line.line_id - 1]?.field_entries }}
+            isUndecided=${one.status === 'REQUESTED'}
+          />
         `)}
       </div>
       <${Pairs}

@@ -25,7 +25,7 @@ const doubts = () => ({
   LATE: t('It arrived after the deadline. A public holiday or a later delivery can extend that.'),
   BUSINESS: t('The buyer ordered as a business.'),
   ITEMS_IN_WORDS: t('Choose the items that the buyer means.'),
-  EXCEPTED: t('Some products were sold without the right of withdrawal.'),
+  EXCEPTED: t('Some products are personalised, or were sold without the right of withdrawal.'),
   ELSEWHERE: t('Some goods are in another case or a linked order. Handle them there.'),
   BLOCKED: t('The order did not allow it, or has a deposit.'),
 });

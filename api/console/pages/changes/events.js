@@ -99,6 +99,7 @@ export const names = () =>
     'order.order.extended': t('Items added'),
     'order.order.address_changed': t('Address changed'),
     'order.order.noted': t('Note added'),
+    'order.order.fields_changed': t('Own fields changed'),
     'order.order.tagged': t('Tags changed'),
     'order.order.paying': t('Paying'),
     'order.order.late_paid': t('Paid after it had expired'),

@@ -18,8 +18,8 @@ export function termsOf({
   shipping_method_id,
   automatic_promotions,
 }) {
-  const unit_prices = /** @type {{ sku_id: string }[]} */ (items)
-    .map(({ sku_id }) => ({ sku_id, price_minor: prices[sku_id] }))
+  const unit_prices = [...new Set(/** @type {{ sku_id: string }[]} */ (items).map(one => one.sku_id))]
+    .map(sku_id => ({ sku_id, price_minor: prices[sku_id] }))
     .filter(one => isGiven(one.price_minor));
   return {
     ...(unit_prices.length > 0 && { unit_prices, automatic_promotions }),

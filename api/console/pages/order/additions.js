@@ -1,6 +1,7 @@
 // The notices that link an order and those that add items to it.
 
 import { useResource } from '../../lib/api.js';
+import { nameWithValues } from '../../lib/fulfilment.js';
 import { t } from '../../lib/i18n.js';
 import { isToShip, shortNumber } from '../../lib/orders.js';
 import { href } from '../../lib/router.js';
@@ -50,7 +51,7 @@ export function MaybeSent({ first }) {
  * @param {{ added: import('../../types').PendingOrder['added'], location: string }} props
  */
 export function AddedItems({ added = [], location }) {
-  const items = added.filter(one => one.location_id === location).map(one => `${one.quantity} × ${one.name}`);
+  const items = added.filter(one => one.location_id === location).map(one => `${one.quantity} × ${nameWithValues(one)}`);
   if (!items.length) return null;
   return html`<${Banner} tone="warn" text=${t('Also pack these added items')} detail=${items.join(' · ')} />`;
 }

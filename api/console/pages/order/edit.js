@@ -14,8 +14,9 @@ import { Check } from '../../components/fields.js';
 import { useDraft } from '../../components/form.js';
 import { Code, Optional } from '../../components/inputs.js';
 import { ActionDialog } from '../../components/overlay.js';
-import { Quantities } from '../../components/skus.js';
+import { lineKey, Quantities } from '../../components/skus.js';
 import { Banner } from '../../components/state.js';
+import { useItemFields } from './own-fields.js';
 
 /** @typedef {import('../../types').Order} Order */
 
@@ -29,11 +30,14 @@ export const isEditable = order =>
 export const isExtendable = order =>
   isToShip(order) && order.fulfilment_status === 'UNFULFILLED' && !order.adds_to && !isEditable(order);
 
-/** A SKU has several lines if units were added at another price. @param {Order} order */
+/** An item has several lines if units were added at another price. @param {Order} order */
 function itemsOf(order) {
-  const units = new Map();
-  for (const line of order.lines) if (!line.gift) units.set(line.sku_id, (units.get(line.sku_id) ?? 0) + line.quantity);
-  return [...units].map(([sku_id, quantity]) => ({ sku_id, quantity }));
+  const items = new Map();
+  for (const { sku_id, quantity, fields } of order.lines.filter(line => !line.gift)) {
+    const key = lineKey({ sku_id, fields });
+    items.set(key, { sku_id, quantity: quantity + (items.get(key)?.quantity ?? 0), fields });
+  }
+  return [...items.values()];
 }
 
 /** @param {{ order: Order, onClose: () => void }} props */
@@ -51,10 +55,14 @@ export function EditOrder({ order, onClose }) {
   const [sent, setSent] = useState('');
   const latest = sent === JSON.stringify(values) ? problem : null;
   const [before, after] = [order.totals.grand_total, latest?.code === 'PRICE_CHANGED' && latest.body.details.grand_total];
+  const below = useItemFields(field, values.items);
   const save = () => {
     setSent(JSON.stringify(values));
     const address = values.address === order.address ? undefined : values.address;
-    const body = { ...values, address, coupon_codes: split(values.coupon_codes ?? ''), expected_total: after || before };
+    // An item without `fields` would get the values of another line of its SKU.
+    const none = order.lines.some(line => line.fields) ? {} : undefined;
+    const items = values.items.map((/** @type {any} */ item) => ({ ...item, fields: item.fields ?? none }));
+    const body = { ...values, address, items, coupon_codes: split(values.coupon_codes ?? ''), expected_total: after || before };
     run(() => send('POST', `/orders/${order.order_no}/lines:edit`, body), t('Order edited'));
   };
   return html`
@@ -73,6 +81,7 @@ export function EditOrder({ order, onClose }) {
         ...${field('items', t('Add a product'))}
         shortages=${latest?.body?.details?.shortages}
         priced=${values.reprice ? [] : order.lines}
+        below=${below}
         hidesOwnPrices
       />
       <div class="grid-2">
@@ -104,6 +113,7 @@ export function AddItems({ order, onClose }) {
   const [sent, setSent] = useState('');
   const latest = sent === JSON.stringify(values) ? problem : null;
   const total = latest?.code === 'PRICE_CHANGED' && latest.body.details.grand_total;
+  const below = useItemFields(field, values.items);
   const add = async () => {
     setSent(JSON.stringify(values));
     const expected_total = total || { ...order.totals.grand_total, amount: 0 };
@@ -120,7 +130,12 @@ export function AddItems({ order, onClose }) {
       problem=${!total && latest}
       onRun=${() => run(add, t('Items added'))}
       onClose=${onClose}>
-      <${Quantities} ...${field('items', t('Add a product'))} shortages=${latest?.body?.details?.shortages} hidesOwnPrices />
+      <${Quantities}
+        ...${field('items', t('Add a product'))}
+        shortages=${latest?.body?.details?.shortages}
+        below=${below}
+        hidesOwnPrices
+      />
       ${total && html`
         <div role="status">
           <${Banner} text=${t('The buyer pays {amount} more, including tax and any further shipping.', { amount: money(total) })} />
