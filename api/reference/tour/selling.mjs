@@ -33,6 +33,8 @@ export async function carts(tour, buyer) {
   const guest = await tour.call('openCart', undefined, { key: '' });
   ids.cart_id = guest.id;
   await tour.call('setCartLine', { quantity: 2 }, { key: guest.token });
+  await tour.call('getLineQuote', { sku_id: ids.sku_id }, { key: '' });
+  await tour.call('addCartLine', { sku_id: ids.sku_id, quantity: 1 }, { key: guest.token });
   ids.cart_id = (await tour.call('openCart', undefined, own)).id;
   await tour.call('mergeCarts', { cart_token: guest.token }, own);
   await tour.call('deleteCartLine', undefined, own);
@@ -86,6 +88,8 @@ export async function orders(tour) {
   await tour.call('releaseOrder');
   await tour.call('addOrderNote', { text: 'Wrap it as a gift.' });
   await tour.call('setOrderTags', { tags: ['gift'] });
+  await tour.call('createField', { on: 'order', key: 'packed_by', type: 'text', label: 'Packed by' });
+  await tour.call('setOrderFields', { fields: { packed_by: 'Lin' } });
   await tour.call('shipOrder', parcel());
   await tour.call('deliverOrder');
   await tour.call('confirmReceipt');

@@ -1,8 +1,10 @@
-//! Own fields of the demo's teas and customers.
+//! Own fields of the demo's teas and customers, and an engraving for its kettle.
 
 use agora_client::Client;
 use http::Method;
 use serde_json::json;
+
+use super::CURRENCY;
 
 pub async fn create(client: &Client) -> anyhow::Result<()> {
     let definitions = [
@@ -15,6 +17,12 @@ pub async fn create(client: &Client) -> anyhow::Result<()> {
         json!({
             "on": "customer", "key": "birthday", "type": "date", "label": "Birthday", "access": "BUYER",
             "translations": {"zh-CN": {"label": "生日"}},
+        }),
+        json!({"on": "product", "key": "engravable", "type": "boolean", "label": "Can be engraved"}),
+        json!({
+            "on": "line", "key": "lid_text", "type": "text", "max": 20, "label": "Engraving on the lid", "access": "BUYER",
+            "condition": "line.product.fields.engravable", "surcharge": {CURRENCY: "2000 + 100 * (value|length)"},
+            "translations": {"zh-CN": {"label": "壶盖刻字"}},
         }),
     ];
     for (number, field) in definitions.iter().enumerate() {
@@ -29,5 +37,9 @@ pub async fn create(client: &Client) -> anyhow::Result<()> {
             .await?
             .success()?;
     }
+
+    let id = client.send(Method::GET, "/api/v2/products/cast-iron-kettle", None, None).await?.success()?.id()?;
+    let values = json!({"fields": {"engravable": true}});
+    client.patch(&format!("/api/v2/products/{id}"), "demo-engravable", "*", &values).await?.success()?;
     Ok(())
 }
