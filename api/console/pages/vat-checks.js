@@ -18,9 +18,7 @@ function row({ id, order_id, result, checked_at, confirmed_by_hand, follow_up, c
         <${OrderNo} of=${no} short />
       </a>
       <span>${confirmed_by_hand ? t('Confirmed by hand') : vatResultText(result, country)}</span>
-      ${follow_up === 'NAME' && html`
-        <span class="warn">${country === 'GB' ? t('Look it up on GOV.UK') : t('Registered under another name')}</span>
-      `}
+      ${follow_up === 'NAME' && html`<span class="warn">${t('Registered under another name')}</span>`}
       <span class="end dim">
         <${Time} at=${checked_at} />
       </span>

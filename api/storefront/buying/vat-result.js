@@ -9,7 +9,7 @@ const isTaxedAs = (bill, ...reasons) =>
   !!bill?.taxes?.some((/** @type {any} */ tax) => tax.tax_minor > 0 && reasons.includes(tax.reason));
 
 /** VIES does not know British numbers. @param {any} bill */
-const isBritish = bill => bill.taxes.some((/** @type {any} */ tax) => tax.place === 'GB');
+const isBritish = bill => bill?.taxes?.some((/** @type {any} */ tax) => tax.place === 'GB');
 
 /** @param {{ result: string, bill: any }} props */
 export function VatAtCheckout({ result, bill }) {
@@ -32,7 +32,7 @@ export function VatAtCheckout({ result, bill }) {
 
 /** @param {{ check?: { result: string, follow_up: string | null }, order: any }} props */
 export function VatOfOrder({ check, order }) {
-  if (!check || !isTaxedAs(order, 'HOME_RATE', 'DESTINATION') || isBritish(order)) return null;
+  if (!check || !isTaxedAs(order, 'HOME_RATE', 'DESTINATION') || (check.result === 'INVALID' && isBritish(order))) return null;
 
   const text = {
     INVALID: t('The EU’s register (VIES) does not list your VAT ID, so this order has VAT.'),

@@ -98,6 +98,12 @@ impl ForeignVatId {
     /// Asks VIES. Also returns the registered name and address, which are never stored.
     pub fn ask<'a>(&'a self, api: &'a ApiState, wait: Duration) -> BoxFuture<'a, (VatCheck, Option<String>)> {
         Box::pin(async move {
+            // HMRC's register is not asked, so only staff can confirm a British number.
+            if let Some(number) = self.plain.strip_prefix("GB") {
+                let result = if is_british_vat_number(number) { VatResult::Unavailable } else { VatResult::Invalid };
+                return (VatCheck { result, ..self.unanswered(api) }, None);
+            }
+
             let answer = tokio::time::timeout(wait, self.request(api)).await;
             let mut check = self.unanswered(api);
             match answer.unwrap_or_else(|_| Err("no response in time".to_owned())) {
@@ -118,12 +124,6 @@ impl ForeignVatId {
     }
 
     async fn request(&self, api: &ApiState) -> Result<ViesAnswer, String> {
-        // HMRC's register is not asked. Staff look the number up before they ship.
-        if let Some(number) = self.plain.strip_prefix("GB") {
-            let is_valid = is_british_vat_number(number);
-            return Ok(ViesAnswer { is_valid, consultation_number: None, holder: None, name: None });
-        }
-
         let _slot = CALL_SLOTS.take(api).await;
         let own_id = own_vat_id(api);
         api.part::<ViesClient>().check(&self.plain, own_id.as_deref()).await

@@ -13,7 +13,7 @@ import { Card, Pairs } from '../../components/page.js';
 /** @param {string} [result] @param {string} [country] the issuer of the id */
 export function vatResultText(result = '', country = '') {
   if (country === 'GB')
-    return { VALID: t('Check digits are right'), INVALID: t('Check digits are wrong') }[result] ?? t('Not checked');
+    return { UNAVAILABLE: t('Check digits are right'), INVALID: t('Check digits are wrong') }[result] ?? t('Not checked');
 
   const texts = { VALID: t('Confirmed by VIES'), INVALID: t('Not listed in VIES'), UNAVAILABLE: t('VIES has not answered') };
   return /** @type {Record<string, string>} */ (texts)[result] ?? t('Not checked');
@@ -21,10 +21,8 @@ export function vatResultText(result = '', country = '') {
 
 /** @param {import('../../types').VatCheck} check */
 function nextStep({ result, follow_up, country }) {
-  if (follow_up === 'NAME' && country === 'GB')
-    return t(
-      'This order has no VAT. Before you ship it, look up its number with “Check a UK VAT number” on GOV.UK, and compare the name.',
-    );
+  if (result === 'UNAVAILABLE' && country === 'GB')
+    return t('The buyer was charged VAT. Look the number up with “Check a UK VAT number” on GOV.UK, and confirm it by hand.');
   if (follow_up === 'RETRY') return t('The buyer was charged VAT. The shop keeps asking VIES for a week.');
   if (follow_up === 'NAME')
     return t('This order has no VAT, but its VAT ID is registered under another name. Ask VIES for that name, and compare.');

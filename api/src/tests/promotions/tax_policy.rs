@@ -424,14 +424,21 @@ async fn british_businesses_owe_their_own_vat_and_pounds_have_their_own_maximum(
     let pounds = json!([{"currency": "GBP", "order_max_minor": 13_500}]);
     shop.bench.change_tax_policy(json!({"collects_in": [{"place": "GB", "other_maxima": pounds}]})).await;
 
-    let mistyped = shop.quote(&[(&lamp, 1)], business("GB N1 9GU", "GB339072748")).await;
-    assert_eq!(taxes(&mistyped), "Z NO_RATE GB 0: 11900 + 0");
-    let placed = shop.buy(&[(&lamp, 1)], business("GB N1 9GU", "GB 339 0727 47")).await;
-    assert_eq!(taxes(&placed), "AE REVERSE_CHARGE GB 0: 10000 + 0");
-    let billing = shop.read(&format!("/api/v2/orders/{}/billing", text(&placed["order_no"]))).await;
-    assert_eq!(billing["vat_check"]["follow_up"], "NAME");
+    let rates = json!([{"country": "DE", "rate_ppm": 190_000}, {"country": "GB", "rate_ppm": 200_000}]);
+    shop.change(Method::PUT, TAX, json!({"classes": [{"code": "standard", "rates": rates}]})).await.expect(200);
 
-    let variant = json!({"code": "POT", "price": {"amount": 13_500, "currency": "GBP"}, "on_hand": 9});
+    let mistyped = shop.bench.write(post("/api/v2/vat-checks", json!({"vat_id": "GB339072748"}))).await.expect(200);
+    assert_eq!(mistyped["result"], "INVALID");
+    let placed = shop.buy(&[(&lamp, 1)], business("GB N1 9GU", "GB 339 0727 47")).await;
+    assert_eq!(taxes(&placed), "S DESTINATION GB 200000: 9917 + 1983");
+    let billing = shop.read(&format!("/api/v2/orders/{}/billing", text(&placed["order_no"]))).await;
+    assert_eq!(billing["vat_check"]["follow_up"], "REVIEW");
+
+    shop.step(&placed, "vat-check", json!({"confirmed_by_hand": "Looked up on GOV.UK"})).await;
+    let corrected = shop.step(&placed, "correct-tax", json!({"refund": true})).await;
+    assert_eq!(corrected["lines"][0]["tax_basis"]["reason"], "REVERSE_CHARGE");
+
+    let variant = json!({"code": "POT", "price": {"amount": 16_200, "currency": "GBP"}, "on_hand": 9});
     let pot = post("/api/v2/products", json!({"title": "Pot", "status": "ACTIVE", "variants": [variant]}));
     let pot = text(&shop.bench.write(pot).await.expect(201)["variants"][0]["sku_id"]);
     for (units, flags) in [(1, json!([])), (2, json!(["ABOVE_MAXIMUM"]))] {

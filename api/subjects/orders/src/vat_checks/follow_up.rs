@@ -63,13 +63,14 @@ impl CheckedOrder {
 
         let rules = api.shop.rules()?;
         let policy = rules.pricing.set().tax.policy.as_ref();
+        let is_british = typed.as_deref().is_some_and(|typed| typed.starts_with("GB"));
         Ok(Some(Self {
             order: id,
             vat_id: typed.as_deref().and_then(|typed| ForeignVatId::new(api, typed)),
             is_open: stored.as_ref().is_some_and(|check| check.follow_up.is_some()),
             result: stored.filter(|check| check.vat_id == typed).map(|check| check.result),
             version: document.map_or(0, |document| document.version),
-            has_removable_tax: policy.is_some_and(|policy| has_removable_tax(&order, policy)),
+            has_removable_tax: policy.is_some_and(|policy| has_removable_tax(&order, policy, is_british)),
         }))
     }
 
@@ -80,7 +81,7 @@ impl CheckedOrder {
             (Some(VatResult::Valid), _) | (Some(VatResult::Invalid), VatResult::Unavailable) => return None,
             (_, VatResult::Invalid) if !self.is_open => None,
             _ if !self.has_removable_tax => None,
-            (_, VatResult::Unavailable) if !is_overdue => Some(VatFollowUp::Retry),
+            (_, VatResult::Unavailable) if !is_overdue && check.country != "GB" => Some(VatFollowUp::Retry),
             _ => Some(VatFollowUp::Review),
         };
         check.vat_id = Some(self.vat_id.as_ref()?.concealed.clone());
@@ -88,12 +89,13 @@ impl CheckedOrder {
     }
 }
 
-/// Whether the order is taxed as a sale to a consumer in another member state.
-fn has_removable_tax(order: &Order, policy: &TaxPolicy) -> bool {
+/// Whether the order is taxed as a sale to a consumer in another member state, or in Britain for a British id.
+fn has_removable_tax(order: &Order, policy: &TaxPolicy, is_british: bool) -> bool {
     let is_removable = |basis: &TaxBasis| {
         let is_in_area = policy.members.iter().any(|member| basis.place.starts_with(member.as_str()));
         let is_abroad = basis.reason == TaxReason::HomeRate || (basis.reason == TaxReason::Destination && is_in_area);
-        is_abroad && basis.category == TaxCategory::Standard
+        let fits_id = if is_british { basis.place == "GB" } else { is_abroad };
+        fits_id && basis.category == TaxCategory::Standard
     };
     !order.status().is_cancelled() && order.tax().is_some_and(|tax| tax.lines.iter().any(is_removable))
 }
