@@ -15,7 +15,12 @@ use std::sync::{
 
 use agora_domain::{
     Account, Change, Claim, Document, Entity, Kind, Order, OrderId, Quota, Rejection, Sku, SkuId,
-    document::CodedRefusal, invoices::BillingDetails, ledger::Leg, people::Requester, purchase::PurchaseExtras,
+    document::CodedRefusal,
+    invoices::BillingDetails,
+    ledger::Leg,
+    people::Requester,
+    pricing::{RateAnswers, RateQuestion},
+    purchase::PurchaseExtras,
     transaction::Outcome,
 };
 use agora_raft::BoxFuture;
@@ -48,9 +53,14 @@ pub enum Undecided {
     /// Too many requests wait for the same entity.
     Overloaded,
     /// The buyer has not passed the queue of a flash sale.
-    QueueRequired { flash_sale_id: String },
+    QueueRequired {
+        flash_sale_id: String,
+    },
     /// The visitor has as many unpaid orders as allowed.
     TooManyUnpaid(CodedRefusal),
+    /// The price depends on answers of apps that the command lacks.
+    NeedsRates(Vec<RateQuestion>),
+    RatesUnavailable,
     /// Internal error, such as a row that could not be read.
     Failed(String),
 }
@@ -155,6 +165,8 @@ pub struct Checkout<'a> {
     pub billing: Option<&'a BillingDetails>,
     /// Empty, or one for each purchase of the command.
     pub extras: &'a [Arc<PurchaseExtras>],
+    /// The answers of apps that have come with the command.
+    pub rates: Option<&'a RateAnswers>,
     /// Current log time.
     pub now_ms: i64,
     pub ids: &'a IdMaker,

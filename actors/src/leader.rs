@@ -168,6 +168,10 @@ impl Leader {
         }
         let journal = self.node.journal();
         let level = journal.feature_level();
+        let (command, rates) = match command {
+            Command::Rated { command, answers } => (&**command, Some(answers)),
+            plain => (plain, None),
+        };
         let command = &*command.at_level(|| level);
         self.node.hosts.open(reign);
         let checkout = Checkout {
@@ -184,10 +188,13 @@ impl Leader {
             is_repeated: false.into(),
             billing: command.billing(),
             extras: command.extras(),
+            rates,
         };
         let undecided = |undecided| match undecided {
             Undecided::Stale => WriteError::NoLeader,
             Undecided::Overloaded => WriteError::CONTENDED,
+            Undecided::NeedsRates(questions) => WriteError::NeedsRates(questions),
+            Undecided::RatesUnavailable => WriteError::RatesUnavailable,
             Undecided::QueueRequired { flash_sale_id } => WriteError::QueueRequired { flash_sale_id },
             Undecided::TooManyUnpaid(refusal) => WriteError::TooManyUnpaid(refusal),
             Undecided::Failed(message) => WriteError::Internal(message),

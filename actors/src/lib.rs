@@ -80,6 +80,7 @@ mod paced_checks;
 mod payment_counts;
 mod purchase_gate;
 mod quote;
+mod rate_cache;
 pub mod read;
 mod refusals;
 mod request;
@@ -105,9 +106,10 @@ pub use jobs::{Job, JobResult};
 pub use leader_services::LeaderService;
 pub use metrics::ShopMetrics;
 pub use quote::{
-    CartQuote, ConditionTrial, GuestPricing, ListedVariant, Quote, QuoteOptions, Simulation, TrialFindings,
-    VariantOffer, extras_of, purchase_of, shown_prices,
+    CartQuote, ConditionTrial, GuestPricing, ListedVariant, Quote, QuoteOptions, QuotedRates, Simulation,
+    TrialFindings, VariantOffer, extras_of, purchase_of, shown_prices,
 };
+pub use rate_cache::RateCache;
 pub use read::{CaseError, FeedItem, FeedSlice, Movement, OrderFilter, ReadView, RowPage, StoredEntity};
 pub use request::{Consistency, ReadError, WriteError, WriteRequest, Written};
 pub use rules::ShopRules;

@@ -38,7 +38,8 @@ impl PurchaseStage {
     /// Returns `None` for a write that is no step of a purchase with a cart or a payment.
     pub(crate) fn of(command: &Command) -> Option<Self> {
         match command {
-            Command::Annotated { command, .. }
+            Command::Rated { command, .. }
+            | Command::Annotated { command, .. }
             | Command::Billed { command, .. }
             | Command::Extended { command, .. } => Self::of(command),
             Command::Document(request) if request.kind == Cart::KIND.number => {

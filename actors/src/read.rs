@@ -37,6 +37,7 @@ mod at_sale;
 mod audit;
 mod books;
 mod buyer_at_sale;
+mod carriers;
 mod carts;
 mod case_review;
 mod charges;

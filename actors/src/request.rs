@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use agora_domain::{Answer, Command, KeyRef, document::CodedRefusal, people::Requester};
+use agora_domain::{Answer, Command, KeyRef, document::CodedRefusal, people::Requester, pricing::RateQuestion};
 use serde::{Deserialize, Serialize};
 
 use crate::spans::{OpenSpan, SpanValue};
@@ -88,6 +88,12 @@ pub enum WriteError {
     /// works after a payment, and a flood of orders writes nothing to the log.
     #[error("{0}")]
     TooManyUnpaid(CodedRefusal),
+    /// The command must be sent again as [`Command::Rated`], with the answers. Not applied, and not stored.
+    #[error("the price depends on answers of apps")]
+    NeedsRates(Vec<RateQuestion>),
+    /// An app has failed, and the shop has no rate to use instead. Not applied, and not stored.
+    #[error("the shipping fee or the tax cannot be determined")]
+    RatesUnavailable,
 }
 
 impl WriteError {

@@ -9,6 +9,7 @@ use agora_apply::archive::SegmentStore;
 use agora_domain::{
     Account, Claim, Document, Order, OrderId, PAYMENTS_LEVEL, Quota, Rejection, Sku, Uid,
     buyers::Cart,
+    pricing::{RateQuestion, RuleStatus},
     purchase::Purchase,
     shop::{GeneralSettings, MaintenancePlan},
 };
@@ -32,6 +33,7 @@ use crate::{
     node::ShopNode,
     purchase_gate::PurchaseStage,
     quote::{CartQuote, Quote, QuoteOptions, Supply},
+    rate_cache::RateCache,
     read::ReadView,
     request::{Consistency, ReadError, WriteError, WriteRequest, Written},
     rules::ShopRules,
@@ -53,6 +55,7 @@ struct ShopParts {
     leader: Arc<Leader>,
     writes: Submitter,
     reads: FreshRows,
+    rates: RateCache,
 }
 
 impl Shop {
@@ -113,7 +116,7 @@ impl Shop {
         tokio::spawn(timers::run(Arc::clone(&leader)));
         stock_control::start(&leader);
         let (writes, reads) = (Submitter::new(Arc::clone(&leader)), FreshRows::new(Arc::clone(&node)));
-        Ok(Self { inner: Arc::new(ShopParts { node, leader, writes, reads }) })
+        Ok(Self { inner: Arc::new(ShopParts { node, leader, writes, reads, rates: RateCache::default() }) })
     }
 
     /// Returns the Raft node: status, members, snapshots, counters, shutdown.
@@ -351,6 +354,8 @@ impl Shop {
         is_restock: bool,
     ) -> agora_storage::Result<Vec<Result<Quote, Rejection>>> {
         Supply::of_view(view, &*self.rules()?, |supply| {
+            let answer = |question: RateQuestion| self.rates().get(question.key(), self.wall_ms());
+            let supply = supply.answering(&answer);
             purchases.map(|purchase| supply.preview(purchase, options, is_restock)).collect()
         })
     }
@@ -361,7 +366,47 @@ impl Shop {
     /// Storage errors.
     pub fn quote_cart(&self, view: &ReadView, cart: &Cart, for_visitor: bool) -> agora_storage::Result<CartQuote> {
         let options = QuoteOptions { now_ms: self.wall_ms(), simulation: None, for_visitor };
-        Supply::of_view(view, &*self.rules()?, |supply| CartQuote::new(supply, cart, &options))
+        let answer = |question: RateQuestion| self.rates().get(question.key(), options.now_ms);
+        Supply::of_view(view, &*self.rules()?, |supply| CartQuote::new(&supply.answering(&answer), cart, &options))
+    }
+
+    /// Returns the answers of apps that the quotes on this node use.
+    pub fn rates(&self) -> &RateCache {
+        &self.inner.rates
+    }
+
+    pub fn has_rate_apps(&self) -> bool {
+        self.rules().is_ok_and(|rules| rules.pricing.set().has_rate_apps())
+    }
+
+    /// Returns the questions to apps about a purchase, with any shipping method or none. Some may be equal.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn rate_questions(
+        &self,
+        view: &ReadView,
+        mut purchase: Purchase,
+        options: &QuoteOptions,
+        is_restock: bool,
+    ) -> agora_storage::Result<Vec<RateQuestion>> {
+        let rules = self.rules()?;
+        let methods = rules.pricing.set().shipping_methods.iter();
+        let active = methods.filter(|(_, method)| method.status == RuleStatus::Active).map(|(id, _)| Some(*id));
+        let questions = std::cell::RefCell::new(Vec::new());
+        let note = |question: RateQuestion| {
+            questions.borrow_mut().push(question);
+            None
+        };
+
+        Supply::of_view(view, &rules, |supply| {
+            let supply = supply.answering(&note);
+            for method in active.chain([None]) {
+                purchase.shipping_method = method;
+                supply.preview(&purchase, options, is_restock)?.ok();
+            }
+            Ok(questions.take())
+        })
     }
 
     /// Returns the latency of the stages of writes.

@@ -103,6 +103,8 @@ impl Submitter {
             let patience = match no {
                 WriteError::NoLeader | WriteError::NoQuorum => self.patience(),
                 WriteError::Unknown => deadline,
+                // Another attempt would lack the answers too, so the client repeats the request at once.
+                WriteError::NeedsRates(_) if maybe_sent => return Err(WriteError::Unknown),
                 // The leader rejected the write. If no earlier attempt may have reached a journal,
                 // the client gets this error at once.
                 _ => {

@@ -38,8 +38,9 @@ pub use alipay::ALIPAY_URL;
 pub use app_client::{AppClient, read_answer};
 pub use callback::{CallbackRefusal, ProviderNotice, callback_reply};
 pub use carriers::{
-    CARRIER_LABELS_MAX, CarrierClient, CarrierNotice, KUAIDI100_URL, SF_URL, TrackedParcel, WaybillRequest,
-    carrier_key_fields, connect_carrier, kuaidi100_reply,
+    AppLabelRequest, AppLabels, AppParcel, AppParcelLine, AppParcelNumber, AppScans, AppWaybill, CARRIER_LABELS_MAX,
+    CarrierClient, CarrierNotice, KUAIDI100_URL, SF_URL, TrackedParcel, WaybillRequest, carrier_key_fields,
+    connect_carrier, kuaidi100_reply,
 };
 pub use cause::root_cause;
 pub use client::{OutboundClient, http_client};

@@ -213,6 +213,11 @@ pub enum Command {
         command: Box<Self>,
         extras: Vec<Arc<PurchaseExtras>>,
     },
+    /// Decides `command` with the answers of apps. No other command contains it.
+    Rated {
+        command: Box<Self>,
+        answers: crate::pricing::RateAnswers,
+    },
 }
 
 impl Command {
@@ -239,6 +244,16 @@ impl Command {
     pub fn billing(&self) -> Option<&BillingDetails> {
         let inner = if let Self::Annotated { command, .. } = self { &**command } else { self };
         if let Self::Billed { details, .. } = inner { Some(&**details) } else { None }
+    }
+
+    /// False for the commands that never price goods for an address.
+    pub fn may_need_rates(&self) -> bool {
+        match self {
+            Self::Annotated { command, .. } | Self::Billed { command, .. } | Self::Extended { command, .. } => {
+                command.may_need_rates()
+            }
+            other => matches!(other, Self::Purchase(_) | Self::Buyer(_) | Self::OrderAction { .. }),
+        }
     }
 
     /// Creates the oldest command that can place this order, so that its fingerprint is the same in
@@ -284,6 +299,7 @@ impl Command {
             Self::Documents(requests) => requests.iter().map(required_level).fold(AUDIT_LEVEL, u32::max),
             Self::ListSku { .. } | Self::Annotate { .. } | Self::Team(_) | Self::AgentStock(_) => AUDIT_LEVEL,
             Self::Annotated { command, .. } | Self::Billed { command, .. } => command.required_level().max(AUDIT_LEVEL),
+            Self::Rated { .. } => crate::document::TERMS_LEVEL,
             Self::Extended { command, .. } => command.required_level().max(TERMS_LEVEL),
             // These can be decided at the first level, see [`Self::at_level`].
             Self::CreateSku { .. }
@@ -345,6 +361,7 @@ impl Command {
             | Self::Team(_)
             | Self::Billed { .. }
             | Self::Extended { .. }
+            | Self::Rated { .. }
             | Self::Annotate { .. }
             | Self::Annotated { .. } => Cow::Borrowed(self),
         }

@@ -68,6 +68,7 @@ pub(super) async fn write(
         template_id: put(checkout, template_id, &template, decided).await?.into(),
         carrier: carrier.unwrap_or_else(|| "manual".to_owned()),
         status: RuleStatus::Active,
+        app: method_id.and_then(|id| set.shipping_methods[&id].app.clone()),
         pick_up: method_id.is_some_and(|id| set.shipping_methods[&id].pick_up),
         condition: method_id.and_then(|id| set.shipping_methods[&id].condition.clone()),
     };

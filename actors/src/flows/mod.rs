@@ -9,6 +9,7 @@ mod aftersale_change;
 mod aftersales;
 mod agents;
 mod annotations;
+mod app_rates;
 mod approvals;
 mod basket;
 mod billing;
@@ -252,6 +253,7 @@ async fn flow(checkout: &Checkout<'_>, command: &Command, round: Round) -> FlowR
         Command::Documents(requests) => Box::pin(documents::together(checkout, requests)).await,
         Command::Annotate { object, change } => Box::pin(annotations::request(checkout, *object, change)).await,
         Command::Team(request) => Box::pin(agents::tree::request(checkout, request)).await,
+        Command::Rated { .. } => Err(document_grants::failed("a command has answers twice".to_owned())),
         Command::Extended { .. } => Err(document_grants::failed("a command has extras twice".to_owned())),
         Command::Billed { .. } => Err(document_grants::failed("a command has billing data twice".to_owned())),
         Command::Annotated { .. } => Err(document_grants::failed("a command is annotated twice".to_owned())),

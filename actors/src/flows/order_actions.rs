@@ -17,6 +17,7 @@ use serde_json::json;
 use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt},
     flows::{
+        app_rates::with_answers,
         approvals,
         order_steps::{OrderStep, add_step, levels_for, move_order, use_additions},
         receipts::record,
@@ -191,6 +192,17 @@ fn costs_the_same(
         }
         parcel_lines.extend(added);
     }
+    let rates_alike = |supply: &Supply<'_>| -> agora_storage::Result<bool> {
+        let mut is_alike = supply.rates_alike(order, &parcel_lines, address)?;
+        for addition in additions {
+            is_alike &= supply.rates_alike(addition, &[], address)?;
+        }
+        Ok(is_alike)
+    };
+    if !Supply::of_view(&view, &shop_rules, |supply| with_answers(checkout, supply, rates_alike))?? {
+        return Ok(false);
+    }
+
     let parcel_minor = kept_minor + additions.iter().map(|addition| addition.unshipped_minor()).sum::<i64>();
     let parcel = PlacedGoods { rules: &agreed, lines: &parcel_lines, kept_minor: parcel_minor, ..goods };
 

@@ -17,8 +17,8 @@ use serde_json::json;
 
 use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt},
-    flows::{billing, order_steps::add_step, purchase::place, unpaid::payment_case},
-    quote::Supply,
+    flows::{app_rates::with_answers, billing, order_steps::add_step, purchase::place, unpaid::payment_case},
+    quote::{AppFee, Supply, not_offered},
     read::ReadView,
     refusals,
     rules::ShopRules,
@@ -32,7 +32,7 @@ pub(super) async fn add(checkout: &Checkout<'_>, present: &ShopRules, addition: 
         // The status of the order comes before any rejection of the items.
         let checked = Order::decide(Some(&first), &OrderCommand::Extend(id));
         checked.map_err(|refusal| Halt::Refuse(refusals::order(id, refusal), view.index()))?;
-        let rules = with_shared_parcel(&view, present, &first, &addition.items)?;
+        let rules = with_shared_parcel(checkout, &view, present, &first, &addition.items)?;
         (first, rules, view.content::<OrderBilling>(id.0)?)
     };
 
@@ -119,6 +119,7 @@ fn purchase_of(first: &Order, addition: &OrderAddition, rules: &ShopRules) -> Pu
 /// Returns the present rules, with a shipping method that charges only for the larger parcel, and
 /// without the promotions that the parcel has had once.
 fn with_shared_parcel(
+    checkout: &Checkout<'_>,
     view: &ReadView,
     present: &ShopRules,
     first: &Order,
@@ -149,10 +150,15 @@ fn with_shared_parcel(
     let mut set = present.pricing.set().clone();
     let agreed = view.rules_at_sale(first, &set)?;
     let postcode = first.priced_place().map_or("", |place| place.2);
-    let template =
+    let mut template =
         first.bill().and_then(|bill| agreed.template_for_addition(bill, postcode, &packed, packed_minor, &added));
+    let of_app = Supply::of_view(view, present, |supply| added_app_fee(checkout, supply, first, &packed, &added))?;
+    if let Some((template, minor)) = template.as_mut().zip(of_app) {
+        template.zones[0].first_fee_minor = minor;
+    }
     set.shipping_templates.extend(agreed.shipping_templates.into_keys().zip(template.map(Arc::new)));
     set.shipping_methods.extend(agreed.shipping_methods);
+    set.shipping_methods.values_mut().for_each(|method| Arc::make_mut(method).app = None);
     let given = orders.iter().filter_map(Order::bill).flat_map(|bill| &bill.promotions);
     set.promotions.retain(|id, rule| !is_per_order(rule) || given.clone().all(|applied| applied.id != *id));
 
@@ -164,4 +170,27 @@ fn with_shared_parcel(
     }
     rules.pricing = PricingRules::new(set);
     Ok(rules)
+}
+
+/// Returns the amount by which an app's fee grows with the parcel, or `None` if the template decides.
+fn added_app_fee(
+    checkout: &Checkout<'_>,
+    supply: &Supply<'_>,
+    first: &Order,
+    packed: &[(Article, u32)],
+    added: &[(Article, u32)],
+) -> FlowResult<Option<i64>> {
+    let has_app = first.rate_origins().is_some_and(|origins| origins.shipping.is_some());
+    let charged = first.bill().filter(|bill| has_app && bill.shipping_minor() > 0);
+    let Some(shipping) = charged.and_then(|bill| bill.shipping.as_ref()) else { return Ok(None) };
+
+    let all = [packed, added].concat();
+    let [before, after] = with_answers(checkout, supply, |supply| {
+        [packed, &all[..]].map(|goods| supply.app_fee(shipping.method, goods, first.total.currency, first.address()))
+    })?;
+    match (before?, after?) {
+        (_, Some(AppFee::NotOffered)) => Err(Halt::Refuse(not_offered(shipping.method, first.address()), 0)),
+        (Some(AppFee::Minor(before)), Some(AppFee::Minor(after))) => Ok(Some((after - before).max(0))),
+        _ => Ok(None),
+    }
 }

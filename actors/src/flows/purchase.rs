@@ -22,7 +22,7 @@ use agora_domain::{
 };
 
 use crate::{
-    checkout::{Checkout, Decided, FlowResult, Halt, Round},
+    checkout::{Checkout, Decided, FlowResult, Halt, Round, Undecided},
     flows::{
         annotations,
         document_grants::failed,
@@ -123,6 +123,7 @@ pub(super) async fn place_many(
 ) -> FlowResult<Decided> {
     let mut decided = Decided::nothing(Outcome::None, 0);
     let mut own = OwnChanges::default();
+    let mut questions = Vec::new();
     let mut items: Vec<Result<OrderId, Rejection>> = Vec::with_capacity(purchases.len());
     for (row, purchase) in purchases.iter().enumerate() {
         let extended =
@@ -150,9 +151,14 @@ pub(super) async fn place_many(
                 decided.decided_at = decided.decided_at.max(decided_at);
                 items.push(Err(rejection));
             }
+            // All questions of a batch are asked together.
+            Err(Halt::Undecided(Undecided::NeedsRates(open))) => questions.extend(open),
             Err(halt) => return Err(halt),
         }
         own.add(&decided.changes[before..]);
+    }
+    if !questions.is_empty() {
+        return Err(Halt::Undecided(Undecided::NeedsRates(questions)));
     }
     decided.outcome = Outcome::Orders(items);
     Ok(decided)
@@ -301,6 +307,7 @@ pub(super) fn parts(checkout: &Checkout<'_>, quote: Quote, holdings: Holdings) -
         .chain(terms.map(Arc::new).map(Part::PromotionTerms))
         .chain(quote.delivery_days.map(Part::DeliveryDays))
         .chain(Part::fields(quote.order_fields, quote.priced.fields))
+        .chain(quote.rates.origins().map(Part::Rates))
         .chain(quote.address.map(Box::new).map(Part::Address))
 }
 

@@ -13,7 +13,10 @@ use serde_json::{Value, json};
 
 use crate::{
     checkout::{Checkout, FlowResult, Halt, Undecided},
-    flows::unpaid::network_id,
+    flows::{
+        app_rates::{has_failed_app, with_answers},
+        unpaid::network_id,
+    },
     quote::{OwnChanges, Quote, QuoteError, QuoteOptions, Supply, quote},
     read::ReadView,
     rules::ShopRules,
@@ -44,8 +47,17 @@ pub(super) fn checked_quote(
     let counts_networks = for_visitor && !is_restock && rules.checkout.abandoned_holds_max.is_some();
     let network = purchase.account.filter(|_| counts_networks).map(|account| network_id(checkout, account));
     let supply = Supply::new(view, rules, own, &item);
-    let quote = match quote(&supply, purchase, &options, Some(admitted), network, is_restock) {
+    let quoted = with_answers(checkout, &supply, |supply| {
+        quote(supply, purchase, &options, Some(admitted), network, is_restock)
+    });
+    let quote = match quoted? {
         Ok(quote) => quote,
+        // A stored rejection would outlast the outage of the app.
+        Err(QuoteError::Rejected(Rejection::Coded(refusal)))
+            if refusal.details.contains("NO_APP_FEE") && has_failed_app(checkout) =>
+        {
+            return Err(Halt::Undecided(Undecided::RatesUnavailable));
+        }
         Err(QuoteError::Rejected(rejection)) => return Err(Halt::Refuse(rejection, view.index())),
         Err(QuoteError::Storage(error)) => return Err(error.into()),
     };
@@ -62,6 +74,9 @@ pub(super) fn checked_quote(
         if !is_restock && let Some(refusal) = rules.refusal_at_checkout(&quote.unasked_fields, &quote.order_fields) {
             return Err(Halt::Refuse(refusal.into(), view.index()));
         }
+    }
+    if quote.rates.lacks_tax {
+        return Err(Halt::Undecided(Undecided::RatesUnavailable));
     }
     check(rules, purchase, &quote).map_err(|rejection| Halt::Refuse(rejection, view.index()))?;
     Ok(quote)

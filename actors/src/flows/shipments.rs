@@ -10,8 +10,8 @@ use agora_domain::{
     Order, OrderCommand, OrderId, Uid,
     document::{CodedRefusal, DocumentBody, DocumentOperation, RefusalCode, TERMS_LEVEL},
     fulfilment::{
-        CarrierAccount, CarrierCode, CarrierResult, CarrierService, NewShipment, Shipment, ShipmentAction,
-        ShipmentRequest, Tracking, TrackingNo, TrackingReport,
+        CarrierCode, CarrierResult, NewShipment, Shipment, ShipmentAction, ShipmentRequest, Tracking, TrackingNo,
+        TrackingReport,
     },
     id::PrefixedId,
     order::ParcelRequest,
@@ -130,10 +130,7 @@ async fn send(
 }
 
 fn start_tracking(checkout: &Checkout<'_>, carrier: &CarrierCode, number: Option<&TrackingNo>) -> FlowResult<Tracking> {
-    let (view, mut connected) = (ReadView::of(checkout.rows.as_ref())?, Vec::new());
-    for service in CarrierService::ALL {
-        connected.extend(view.document_by_code::<CarrierAccount>(service.as_str())?.map(|_| service));
-    }
+    let connected = ReadView::of(checkout.rows.as_ref())?.carrier_services(carrier)?;
     Ok(Tracking::new(carrier.clone(), number.cloned(), &connected, checkout.now_ms))
 }
 

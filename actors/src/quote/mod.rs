@@ -5,6 +5,7 @@
 //! for what it names (`flows/purchase.rs`). So both always agree.
 
 mod agents;
+mod app_rates;
 mod buyer;
 mod cart;
 mod delivery;
@@ -37,10 +38,12 @@ use agora_domain::{
 
 pub(crate) use self::{
     agents::BuyerAgents,
+    app_rates::{AppFee, not_offered},
     stock::StockNeeds,
     supply::{OwnChanges, QuoteError, Supply},
 };
 pub use self::{
+    app_rates::QuotedRates,
     buyer::Simulation,
     cart::{CartQuote, extras_of, purchase_of},
     listed::{GuestPricing, ListedVariant, VariantOffer, shown_prices},
@@ -74,6 +77,7 @@ pub struct Quote {
     pub order_fields: Vec<FieldEntry>,
     pub shipped: ShippedGoods,
     pub delivery_days: Option<DeliveryDays>,
+    pub rates: QuotedRates,
     pub(crate) address: Option<Address>,
     pub(crate) agents: BuyerAgents,
     /// The terms on which the lines were priced.
@@ -166,7 +170,7 @@ pub(crate) fn quote(
         network,
         options.now_ms,
     );
-    let basket = Basket {
+    let mut basket = Basket {
         currency,
         lines,
         buyer,
@@ -177,18 +181,20 @@ pub(crate) fn quote(
         postcode: address.as_ref().map(|address| address.postal_code.clone()).unwrap_or_default(),
         tax: supply.view.purchase_tax_facts(rules.set(), purchase, address.as_ref(), options.now_ms)?,
         shipping_method: purchase.shipping_method,
+        app_fee_minor: None,
         admitted: admitted.unwrap_or_else(|| rules.set().flash_sales.keys().copied().collect()),
         now_ms: options.now_ms,
         is_simulation: simulation.is_some(),
         manual: purchase.manual.clone(),
         agreed: None,
     };
-    let priced = match &supply.own.agreement {
-        Some(agreement) => agreement.price(rules, basket, &offer).map(|(priced, dates)| (priced, Some(dates))),
-        None => price(rules, &basket, &offer).map(|priced| (priced, None)),
+    let price_of = |basket: &Basket| match &supply.own.agreement {
+        Some(agreement) => agreement.price(rules, basket.clone(), &offer).map(|(priced, dates)| (priced, Some(dates))),
+        None => price(rules, basket, &offer).map(|priced| (priced, None)),
     };
+    let priced = supply.price_with_apps(&mut basket, address.as_ref(), &price_of);
     offer.finish()?;
-    let (priced, dates) = priced?;
+    let ((priced, dates), rates) = priced?;
     let stock::StockCheck { needs, mut shortages, mut exceeded } =
         stock::check(supply, &priced.bill, purchase.account, is_restock)?;
     exceeded.extend(values.refusals);
@@ -248,6 +254,7 @@ pub(crate) fn quote(
         dates,
         needs,
         shared_turn,
+        rates,
         is_size_limited,
         unpaid_limit,
     })

@@ -7,7 +7,7 @@ use agora_domain::{
     AccountId, Change, DocumentEvent, Entity, QuotaEvent, Rejection, Sku, SkuEvent, SkuId, Uid,
     catalogue::{Handling, UNLIMITED_UNITS},
     document::{DocumentBody, state::parse_body},
-    pricing::{Agreement, Article, Coupon},
+    pricing::{Agreement, Article, Coupon, RateAnswer, RateQuestion},
     quota::QuotaKey,
     sku::{LocatedUnits, LocationStock},
     stock::SkuPolicy,
@@ -107,6 +107,8 @@ pub(crate) struct Supply<'a> {
     pub(super) rules: &'a ShopRules,
     pub(super) own: &'a OwnChanges,
     item: &'a dyn Fn(SkuId) -> Result<SkuItem>,
+    /// Returns the answer of an app, if it is known.
+    pub(super) answer: &'a dyn Fn(RateQuestion) -> Option<RateAnswer>,
     /// A purchase needs each of its SKUs several times.
     skus: RefCell<BTreeMap<SkuId, Option<Sku>>>,
 }
@@ -118,7 +120,11 @@ impl<'a> Supply<'a> {
         own: &'a OwnChanges,
         item: &'a dyn Fn(SkuId) -> Result<SkuItem>,
     ) -> Self {
-        Self { view, rules, own, item, skus: RefCell::default() }
+        Self { view, rules, own, item, answer: &|_| None, skus: RefCell::default() }
+    }
+
+    pub(crate) fn answering<'b>(&'b self, answer: &'b dyn Fn(RateQuestion) -> Option<RateAnswer>) -> Supply<'b> {
+        Supply { answer, ..Supply::new(self.view, self.rules, self.own, self.item) }
     }
 
     /// Calls `read` with the supply in a view, on any node.
@@ -136,7 +142,8 @@ impl<'a> Supply<'a> {
     ) -> Result<T> {
         let held = buyer.map_or(Ok(None), |buyer| self.view.reservation_for(buyer, items, &self.rules.policies))?;
         let Some(held) = held else { return Ok(read(self)) };
-        Ok(read(&Supply::new(self.view, self.rules, &self.own.with_reserved(&held.reservation.units), self.item)))
+        let own = self.own.with_reserved(&held.reservation.units);
+        Ok(read(&Supply::new(self.view, self.rules, &own, self.item).answering(self.answer)))
     }
 
     pub(super) fn item(&self, sku: SkuId) -> Result<SkuItem> {

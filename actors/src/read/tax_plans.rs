@@ -5,7 +5,7 @@ use agora_domain::{
     address::Address,
     buyers::{Customer, VatResult},
     order::{TaxObstacle, TaxPlan},
-    pricing::{Bill, STANDARD_TAX_CLASS},
+    pricing::{Bill, RateOrigin, STANDARD_TAX_CLASS},
 };
 use agora_storage::Result;
 
@@ -30,7 +30,10 @@ impl ReadView {
         }
         let classes: Vec<&str> = codes.iter().map(|code| code.as_deref().unwrap_or(STANDARD_TAX_CLASS)).collect();
 
-        let facts = self.order_tax_facts(set, order, order.created_ms())?;
+        let mut facts = self.order_tax_facts(set, order, order.created_ms())?;
+        // The shop's tables are no reason to correct the rates of an app.
+        let is_of_app = order.rate_origins().is_some_and(|origins| origins.tax == Some(RateOrigin::App));
+        facts.given = order.tax().filter(|_| is_of_app).map(|tax| Box::new(tax.as_given(bill)));
         let sold = Bill { country: place.0.to_owned(), region: place.1.map(str::to_owned), ..bill.clone() };
         let right = set.tax_again(&sold, &classes, place, &facts, order.created_ms());
         let mut plan = order.plan_tax_correction(Some(right), &chargebacks);

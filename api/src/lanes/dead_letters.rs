@@ -161,7 +161,7 @@ fn lane_names() -> Vec<&'static str> {
         .chain(PaymentMethod::apps())
         .map(PaymentMethod::as_str)
         .chain(CarrierService::ALL.map(CarrierService::as_str))
-        .chain([ShippingReport::LANE_NAME])
+        .chain([ShippingReport::LANE_NAME, CarrierService::App.as_str()])
         .collect()
 }
 

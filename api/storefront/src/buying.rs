@@ -150,7 +150,7 @@ fn country_rules(rows: &StoreRows) -> ApiResult<String> {
     let tax_area = set.tax.policy.as_ref().map(|policy| &policy.members);
     let shown = json!({
         "consumer": rules.consumer, "tax_area": tax_area, "postcode_countries": by_postcode,
-        "untaxes_businesses": untaxes_businesses,
+        "untaxes_businesses": untaxes_businesses, "prices_by_street": set.has_rate_apps(),
         "judges_address": rules.conditions.reads_address,
     });
     Ok(shown.to_string())

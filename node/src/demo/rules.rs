@@ -57,6 +57,13 @@ pub async fn configure(client: &Client) -> anyhow::Result<()> {
     let duties = json!({"withdrawal": {"days": 7, "return_days": 7, "exceptions_need_confirmation": true}});
     client.put("/api/v2/config/consumer-rules", "demo-consumer-rules", &duties).await?;
 
+    // It is disabled, so the demo calls no server.
+    let app = json!({
+        "name": "EasyPost", "url": "https://localhost:8790/", "capabilities": ["SHIPPING_RATES", "LABELS"],
+        "carriers": ["usps"], "status": "DISABLED",
+    });
+    client.post("/api/v2/apps", "demo-shipping-app", &app).await?;
+
     let rules = [
         json!({"reject_if": "cart.weight_g > 500000", "message": "For more than 500 kg, please ask us for an offer."}),
         json!({

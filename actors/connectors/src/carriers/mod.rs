@@ -1,5 +1,6 @@
-//! The services that track parcels and issue waybills: `interface`, then `kuaidi100` and `sf`.
+//! The services that track parcels and issue waybills: `interface`, then `kuaidi100`, `sf` and `app`.
 
+mod app;
 mod interface;
 mod kuaidi100;
 mod sf;
@@ -14,6 +15,7 @@ use crate::{
     keys::{KeyFault, KeyField, KeyReader, ProviderKeys},
     provider::ProviderUrls,
 };
+pub use app::{AppLabelRequest, AppLabels, AppParcel, AppParcelLine, AppParcelNumber, AppScans, AppWaybill};
 pub use interface::{CARRIER_LABELS_MAX, CarrierClient, CarrierNotice, TrackedParcel, WaybillRequest};
 use kuaidi100::Kuaidi100;
 pub use kuaidi100::{KUAIDI100_URL, kuaidi100_reply};
@@ -24,6 +26,7 @@ pub fn carrier_key_fields(service: CarrierService) -> &'static [KeyField] {
     match service {
         CarrierService::Sf => SfExpress::FIELDS,
         CarrierService::Kuaidi100 => Kuaidi100::FIELDS,
+        CarrierService::App => &[],
     }
 }
 
@@ -37,6 +40,7 @@ pub fn connect_carrier(
     let client: Option<Arc<dyn CarrierClient>> = match service {
         CarrierService::Sf => SfExpress::read(&mut reader, urls).map(|client| Arc::new(client) as _),
         CarrierService::Kuaidi100 => Kuaidi100::read(&mut reader, urls).map(|client| Arc::new(client) as _),
+        CarrierService::App => None,
     };
     client.filter(|_| reader.faults.is_empty()).ok_or(reader.faults)
 }

@@ -110,17 +110,25 @@ pub struct CartArea {
     /// Kept only if the shop's tax or fees can depend on it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub postal_code: Option<String>,
+    /// Kept only if an app gives fees or tax rates.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub city: Option<String>,
+    /// Kept only if an app gives fees or tax rates.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub line1: Option<String>,
 }
 
 impl From<Address> for CartArea {
-    fn from(Address { country, region, postal_code, .. }: Address) -> Self {
-        Self { country, region, postal_code: Some(postal_code).filter(|code| !code.is_empty()) }
+    fn from(Address { country, region, postal_code, city, line1, .. }: Address) -> Self {
+        let [postal_code, city, line1] = [postal_code, city, line1].map(|text| (!text.is_empty()).then_some(text));
+        Self { country, region, postal_code, city, line1 }
     }
 }
 
 impl From<CartArea> for Address {
-    fn from(CartArea { country, region, postal_code }: CartArea) -> Self {
-        Self { country, region, postal_code: postal_code.unwrap_or_default(), ..Self::default() }
+    fn from(CartArea { country, region, postal_code, city, line1 }: CartArea) -> Self {
+        let [postal_code, city, line1] = [postal_code, city, line1].map(Option::unwrap_or_default);
+        Self { country, region, postal_code, city, line1, ..Self::default() }
     }
 }
 
@@ -361,12 +369,14 @@ impl DocumentBody for Cart {
             ("fields", TERMS_LEVEL),
             ("lines/fields", TERMS_LEVEL),
             ("destination/postal_code", TERMS_LEVEL),
+            ("destination/city", TERMS_LEVEL),
+            ("destination/line1", TERMS_LEVEL),
         ],
         personal_data: Some(&PersonalData {
             owners: "user_id order_no",
             email: Some("email"),
             emptied: "fields lines/*/fields",
-            nulls: "email billing destination/postal_code",
+            nulls: "email billing destination/postal_code destination/city destination/line1",
             ..PersonalData::EMPTY
         }),
     };

@@ -21,10 +21,12 @@ pub enum CarrierService {
     Sf,
     /// Tracks the parcels of all known carriers, for a fee per number.
     Kuaidi100,
+    /// The app that lists the carrier issues waybills and tracks parcels.
+    App,
 }
 
 impl CarrierService {
-    /// In order of preference.
+    /// Those with accounts, in order of preference.
     pub const ALL: [Self; 2] = [Self::Sf, Self::Kuaidi100];
 
     /// Returns the name that the API uses.
@@ -32,6 +34,7 @@ impl CarrierService {
         match self {
             Self::Sf => "sf",
             Self::Kuaidi100 => "kuaidi100",
+            Self::App => "app",
         }
     }
 
@@ -40,12 +43,15 @@ impl CarrierService {
         match self {
             Self::Sf => 20,
             Self::Kuaidi100 => 21,
+            Self::App => 41,
         }
     }
 
     /// Returns the connected service that tracks a parcel, or issues its number if it has none.
     pub fn choose(connected: &[Self], carrier: &CarrierCode, has_number: bool) -> Option<Self> {
-        Self::ALL.into_iter().filter(|service| connected.contains(service)).find(|service| match service {
+        let preferred = [Self::App].into_iter().chain(Self::ALL);
+        preferred.filter(|service| connected.contains(service)).find(|service| match service {
+            Self::App => true,
             Self::Sf => carrier.as_str() == service.as_str(),
             Self::Kuaidi100 => has_number && carrier.known().is_some(),
         })

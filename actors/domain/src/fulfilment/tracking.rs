@@ -59,7 +59,7 @@ pub struct Tracking {
     pub replaced_waybill: Option<Box<ReplacedWaybill>>,
 }
 
-/// A waybill of SF Express that the parcel no longer uses.
+/// A waybill of SF Express or of an app that the parcel no longer uses.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(inline)]
@@ -68,6 +68,9 @@ pub struct ReplacedWaybill {
     pub tracking_no: TrackingNo,
     /// The attempts to cancel it. Idle once it is cancelled.
     pub calls: CallAttempts,
+    /// Its carrier, if an app has issued it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub app_carrier: Option<CarrierCode>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -132,6 +135,7 @@ pub enum CarrierResult {
 impl TrackingReport {
     pub fn required_level(&self) -> u32 {
         match self {
+            Self::CallNow(CarrierService::App) => TERMS_LEVEL,
             Self::Entered { .. } | Self::CallNow(_) => FULFILMENT_LEVEL,
             Self::Cancellation { .. } | Self::WaybillReused | Self::Voided { .. } => TERMS_LEVEL,
             Self::FromService { result, .. } => match result {
@@ -181,6 +185,7 @@ impl Tracking {
         let replaced = unused.map(|number| ReplacedWaybill {
             tracking_no: number.clone(),
             calls: CallAttempts::at(now_ms + CANCELLATION_DELAY_MS),
+            app_carrier: self.has_waybill_of_app().then(|| self.carrier.clone()),
         });
         Self { replaced_waybill: replaced.map(Box::new).or_else(|| self.replaced_waybill.clone()), ..next }
     }
@@ -195,6 +200,19 @@ impl Tracking {
         let calls = &self.replaced_waybill.as_ref()?.calls;
         let at = calls.next_at?;
         self.calls.next_at.is_none_or(|other| at <= other).then_some(calls)
+    }
+
+    /// Returns the service that has issued the replaced waybill.
+    pub fn canceller(&self) -> Option<CarrierService> {
+        let is_of_app = self.replaced_waybill.as_ref()?.app_carrier.is_some();
+        Some(if is_of_app { CarrierService::App } else { CarrierService::Sf })
+    }
+
+    /// Also true after the app was disabled.
+    pub fn has_waybill_of_app(&self) -> bool {
+        let is_of_sf =
+            self.carrier.as_str() == CarrierService::Sf.as_str() && self.service != Some(CarrierService::App);
+        self.waybill().is_some() && !is_of_sf
     }
 
     /// Returns the name that the shipment claims.
@@ -237,7 +255,7 @@ impl Tracking {
 
     pub fn due(&self) -> Option<Due> {
         match self.cancellation() {
-            Some(calls) => calls.due(CarrierService::Sf.lane()),
+            Some(calls) => calls.due(self.canceller()?.lane()),
             None => self.calls.due(self.service?.lane()),
         }
     }

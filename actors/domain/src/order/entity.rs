@@ -127,6 +127,7 @@ fn check_contents(id: OrderId, lines: &[Line], total: Money, parts: &[Part]) -> 
         | Part::KeptTerms(_)
         | Part::AddsTo(_)
         | Part::DeliveryDays(_)
+        | Part::Rates(_)
         | Part::Agents(_)
         | Part::Restock(_)
         | Part::Manual { .. }

@@ -22,7 +22,7 @@ use crate::{
     id::{OrderId, SkuId, Uid},
     media::PictureHash,
     money::Money,
-    pricing::{Bill, DeliveryDays, FeePart, ManualTerms, OrderTax, PromotionTerms},
+    pricing::{Bill, DeliveryDays, FeePart, ManualTerms, OrderTax, PromotionTerms, RateOrigins},
     quota::QuotaKey,
     sku::{LocatedUnits, LocationId},
     stock::{SkuPolicies, units_of},
@@ -272,6 +272,8 @@ pub enum Part {
     /// Precedes the bill that corrects the tax of a paid order. It has the tax that a bill with net prices
     /// still shows, and that is no longer owed. Replaces the earlier one.
     TaxCorrection(Arc<RefundShares>),
+    /// Follows the pictures of the lines whose fee or tax is up to an app.
+    Rates(RateOrigins),
     /// Replaces all earlier values of own fields.
     Fields(Arc<OrderFields>),
 }

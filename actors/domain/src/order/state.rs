@@ -15,7 +15,7 @@ use crate::{
     id::{AccountId, OrderId, SkuId, Uid},
     media::PictureHash,
     money::Money,
-    pricing::{Bill, DeliveryDays, FeePart},
+    pricing::{Bill, DeliveryDays, FeePart, RateOrigins},
 };
 
 /// One entry in an order's history. The number of steps is the order's version.
@@ -167,6 +167,14 @@ impl Order {
         })?
     }
 
+    pub fn rate_origins(&self) -> Option<RateOrigins> {
+        self.latest(|part| match part {
+            Part::Rates(origins) => Some(Some(*origins)),
+            Part::Pictures(_) => Some(None),
+            _ => None,
+        })?
+    }
+
     pub(super) fn tax_correction_versions(&self) -> impl Iterator<Item = u64> {
         self.parts.iter().filter(|(_, part)| matches!(part, Part::TaxCorrection(_))).map(|(step, _)| u64::from(*step))
     }
@@ -288,6 +296,7 @@ impl Order {
             Part::ShippingDetails(_)
             | Part::Pictures(_)
             | Part::DeliveryDays(_)
+            | Part::Rates(_)
             | Part::FeeParts(_)
             | Part::PromotionTerms(_)
             | Part::Growth(_)

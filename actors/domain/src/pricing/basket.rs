@@ -117,6 +117,8 @@ pub struct Basket {
     pub postcode: String,
     pub tax: TaxFacts,
     pub shipping_method: Option<Uid>,
+    /// Replaces the fee of the template.
+    pub app_fee_minor: Option<i64>,
     /// The flash sales whose queue the buyer has passed.
     pub admitted: Vec<Uid>,
     pub now_ms: i64,
@@ -165,6 +167,7 @@ impl Basket {
             postcode: String::new(),
             tax: TaxFacts::default(),
             shipping_method: None,
+            app_fee_minor: None,
             admitted: Vec::new(),
             now_ms,
             is_simulation: false,

@@ -6,6 +6,7 @@
 //! Reading order: `rules` (the documents that a merchant writes), `basket` (the input), `bill`, `terms`
 //! and `priced` (the output), `calculation`. `api/docs/pricing.md` describes the calculation for users.
 
+mod app_rates;
 mod basket;
 mod bill;
 mod calculation;
@@ -22,6 +23,10 @@ mod unit_prices;
 
 pub(crate) use self::calculation::{allocate, mean_rate_ppm, round, share_of_units};
 pub use self::{
+    app_rates::{
+        AppTaxPart, AppTaxRate, AppTaxRates, GivenTax, RateAnswer, RateAnswers, RateOrigin, RateOrigins, RateQuestion,
+        RatedGoods, RatedLine, RatedPlace, ServiceRate, ServiceRates,
+    },
     basket::{AgreedBasket, Article, ArticleFacts, Availability, Basket, Buyer, EnteredCoupon, TierUse},
     bill::{
         AppliedPromotion, Bill, BillLine, BillPresale, BillSettings, BillShipping, FeePart, GiftCondition, LineDiscount,
@@ -45,6 +50,7 @@ pub use self::{
             DiscountAllocation, DiscountTier, Gift, MemberPrice, MissedBalance, Promotion, PromotionStage,
             PromotionType, ShippingCoverage, WHOLE_BPS,
         },
+        rate_apps::{OnFailure, ShippingApp, TaxApp},
         scope::PromotionScope,
         shipping::{DeliveryDays, ShippingMeasure, ShippingMethod, ShippingTemplate, ShippingZone, ZONE_REGIONS_MAX},
         status::RuleStatus,

@@ -145,6 +145,11 @@ pub struct TaxBasis {
 }
 
 impl TaxBasis {
+    /// Whether the shop owes the tax of the place, so that an app can give its rate.
+    pub fn has_local_rate(&self) -> bool {
+        matches!(self.reason, TaxReason::Domestic | TaxReason::Destination | TaxReason::NoRate)
+    }
+
     /// Returns a basis without components, in the category that follows from the reason and the rate.
     pub fn new(reason: TaxReason, place: &str, rate_ppm: u32) -> Self {
         let category = match reason {

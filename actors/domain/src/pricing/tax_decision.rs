@@ -3,6 +3,7 @@
 //! Invariant: with a policy, a sale is never tax-free because its place is unknown.
 
 use super::{
+    app_rates::GivenTax,
     rule_set::RuleSet,
     rules::{
         place::{country_of_region, is_known_country, place_codes},
@@ -28,6 +29,8 @@ pub struct TaxFacts {
     pub is_collected: bool,
     /// The imported rate of the shop's own place. It is read only for collected goods and services on site.
     pub home_rate: Option<PostcodeRate>,
+    /// The rates of an app.
+    pub given: Option<Box<GivenTax>>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -61,6 +64,13 @@ impl TaxDecision {
     /// Whether both give the same price, and the same entry in a tax return.
     pub fn is_like(&self, other: &Self) -> bool {
         self.rate_ppm == other.rate_ppm && self.deducted_ppm == other.deducted_ppm && self.basis == other.basis
+    }
+
+    /// Takes the rate of an app, for which the gaps in the shop's tables do not matter.
+    pub(super) fn take(&mut self, given: &(u32, TaxBasis)) {
+        (self.rate_ppm, self.basis) = given.clone();
+        self.rounds_each_component = false;
+        self.flags.retain(|flag| !matches!(flag, TaxFlag::UnknownPostcode | TaxFlag::StandardRateUsed));
     }
 
     pub(super) fn for_fee(&self) -> Self {

@@ -188,6 +188,7 @@ impl Setup {
             country: read(&given["address"]["country"]),
             region: read(&given["address"]["region"]),
             postcode: String::new(),
+            app_fee_minor: None,
             tax: agora_domain::pricing::TaxFacts::default(),
             shipping_method: given.get("shipping_method_id").map(id),
             admitted: each(&given["admitted"]).iter().map(id).collect(),

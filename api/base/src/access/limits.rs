@@ -184,6 +184,7 @@ enum LimitedAction {
     Revocation,
     SmsCode,
     VatCheck,
+    RateCall,
     CartKib,
     PageView,
     LongWork,
@@ -391,6 +392,12 @@ impl RequestLimits {
         self.count_client((client, LimitedAction::VatCheck), per_hour, 1).map(drop)
     }
 
+    /// Counts a question to an app, for which the shop may pay.
+    pub(crate) fn count_rate_call(&self, network: Option<IpAddr>, per_hour: u64) -> ApiResult<()> {
+        let Some(client) = network.map(LimitedClient::Address) else { return Ok(()) };
+        self.count_client((client, LimitedAction::RateCall), per_hour, 1).map(drop)
+    }
+
     /// Counts a consumer's withdrawal, which names any address and can become a task for staff.
     ///
     /// # Errors
@@ -492,6 +499,7 @@ impl RequestLimits {
             LimitedAction::Revocation => (60 * MINUTE_NS, "withdrawals from orders in an hour"),
             LimitedAction::RestockRequest => (60 * MINUTE_NS, "requests for sold-out products in an hour"),
             LimitedAction::SmsCode => (60 * MINUTE_NS, "codes by SMS in an hour"),
+            LimitedAction::RateCall => (60 * MINUTE_NS, "requests for fees and tax rates in an hour"),
             LimitedAction::VatCheck => (60 * MINUTE_NS, "checks of VAT ids in an hour"),
             LimitedAction::CartKib => (24 * 60 * MINUTE_NS, "KiB of changed carts in a day"),
         };

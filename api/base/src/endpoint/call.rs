@@ -40,6 +40,7 @@ use crate::{
         query::Query,
     },
     response::problem::{ApiResult, Code, Problem, WasApplied},
+    shared::rate_calls,
     state::ApiState,
 };
 
@@ -507,7 +508,11 @@ impl Call {
             replay::admit(&self.api, vec![key.hash], refusal).await?;
         }
         self.api.metrics.receive.record(Duration::ZERO, self.started.elapsed());
-        let written = self.api.shop.submit(request, self.deadline).await?;
+        let written = if request.command.may_need_rates() && self.api.shop.has_rate_apps() {
+            rate_calls::submit(&self.api, self.network, request, self.deadline).await?
+        } else {
+            self.api.shop.submit(request, self.deadline).await?
+        };
         match &written.answer {
             Answer::Refused(rejection) => {
                 Err(Problem::rejected(rejection, written.index, written.trace, written.replayed))

@@ -194,6 +194,7 @@ impl<'a> From<&'a Command> for Request<'a> {
                 Self::Annotated { command: Box::new(Self::from(&**command)), change }
             }
             Command::Billed { command, details } => Self::Billed { command: Box::new(Self::from(&**command)), details },
+            Command::Rated { command, .. } => Self::from(&**command),
             Command::Extended { command, extras } => {
                 Self::Extended { command: Box::new(Self::from(&**command)), extras }
             }

@@ -8,8 +8,8 @@ use agora_domain::{
     document::DocumentId,
     media::PictureHash,
     pricing::{
-        AppliedPromotion, Bill, DeliveryDays, FeePart, FlashSale, GiftCondition, OrderTax, PromotionType, RejectedRule,
-        ShippingMethod, TaxBasis,
+        AppliedPromotion, Bill, DeliveryDays, FeePart, FlashSale, GiftCondition, OrderTax, PromotionType, RateOrigins,
+        RejectedRule, ShippingMethod, TaxBasis,
     },
     rejection::Shortage,
 };
@@ -252,6 +252,9 @@ pub struct QuoteView<'a> {
     /// The delivery time in working days, if the shop knows it.
     #[serde(skip_serializing_if = "Option::is_none")]
     delivery_days: Option<DeliveryDays>,
+    /// Present if an app is in charge of the shipping fee or of the tax rates.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    rates_from: Option<RateOrigins>,
     /// The coupons and promotions that do not apply. An order with such a coupon is rejected.
     rejected: &'a [RejectedRule],
     /// Missing stock, for which an order would be rejected.
@@ -319,6 +322,7 @@ impl<'a> QuoteView<'a> {
             bill,
             rejected,
             delivery_days: quote.delivery_days,
+            rates_from: quote.rates.origins(),
             shortages: &quote.shortages,
             warnings: warnings.collect(),
             quote_index,

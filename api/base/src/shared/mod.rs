@@ -22,6 +22,8 @@ pub mod prior_prices;
 pub mod product_search;
 pub mod purchase_body;
 pub mod queue_tokens;
+mod quoted_rates;
+pub mod rate_calls;
 pub mod redirects;
 pub mod settings;
 pub mod sku_view;

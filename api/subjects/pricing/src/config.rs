@@ -19,6 +19,7 @@ use agora_api_base::{
 };
 use agora_domain::{
     Command, Currency,
+    app::AppCapability,
     document::{DocumentBody, DocumentOperation, DocumentRequest},
     form,
     people::Permission,
@@ -66,7 +67,12 @@ pub fn endpoints() -> Vec<Endpoint> {
 
 static GENERAL_FORM: Form<GeneralPart> = Form::plain();
 static TRADE_FORM: Form<TradeSettings> = Form::new(without_faults);
-static TAX_FORM: Form<TaxSettings> = Form::new(without_faults);
+static TAX_FORM: Form<TaxSettings> = Form::new(|tax: TaxSettings, reader| {
+    if let Some(app) = tax.policy.as_ref().and_then(|policy| policy.app.as_ref()) {
+        crate::shipping::check_app(reader, "/policy/app/app_id", app.app_id, AppCapability::Tax)?;
+    }
+    without_faults(tax, reader)
+});
 
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]

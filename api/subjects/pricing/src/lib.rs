@@ -22,10 +22,16 @@ mod sku_policies;
 use agora_api_base::{
     access::shop_pass::behind_gate,
     endpoint::Endpoint,
+    shared::rate_calls,
     subject::{Chapter, Subject},
 };
 
-pub const SUBJECT: Subject = Subject { chapter: CHAPTER, start: rehearsals::start, ..Subject::of(endpoints) };
+pub const SUBJECT: Subject = Subject {
+    chapter: CHAPTER,
+    start: rehearsals::start,
+    write_metrics: rate_calls::write_metrics,
+    ..Subject::of(endpoints)
+};
 
 const CHAPTER: Chapter = Chapter {
     title: "Pricing",

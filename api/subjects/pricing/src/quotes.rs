@@ -99,6 +99,7 @@ async fn requested_purchase(call: &mut Call) -> ApiResult<Purchase> {
     }
     call.check_guesses(&purchase.coupon_codes).await?;
     purchase.taxed_by = taxed_by(call, billing).await;
+    call.fetch_rates(&purchase, false).await;
     Ok(purchase)
 }
 

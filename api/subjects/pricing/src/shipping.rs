@@ -13,7 +13,9 @@ use agora_api_base::{
 };
 use agora_domain::{
     Command, Currency,
+    app::{App, AppCapability},
     document::DocumentId,
+    id::PrefixedId,
     people::Permission,
     pricing::{CheckedRule, ShippingMethod, ShippingTemplate},
     rule_request::RuleRequest,
@@ -73,7 +75,17 @@ static FLAT_FORM: Form<FlatFee> = Form::plain();
 
 fn checked_method(method: ShippingMethod, reader: &mut RuleReader<'_>) -> ApiResult<ShippingMethod> {
     check_condition(reader, "/condition", method.condition.as_deref(), ConditionPlace::ShippingMethod)?;
+    if let Some(app) = &method.app {
+        check_app(reader, "/app/app_id", app.app_id, AppCapability::ShippingRates)?;
+    }
     without_faults(method, reader)
+}
+
+pub fn check_app(reader: &mut RuleReader<'_>, at: &str, id: DocumentId<App>, needed: AppCapability) -> ApiResult<()> {
+    if !reader.rows.content::<App>(id.uid())?.is_some_and(|app| app.capabilities.contains(&needed)) {
+        reader.wrong(at, "INVALID", "must be an app that has this capability");
+    }
+    Ok(())
 }
 
 /// A list is replaced as a whole, so a client that does not know a field of zones would remove it unnoticed.

@@ -140,6 +140,7 @@ impl ServiceFamily for CarrierService {
         let base_url = match self {
             Self::Sf => &urls.sf,
             Self::Kuaidi100 => &urls.kuaidi100,
+            Self::App => return None,
         };
         connect_carrier(
             self,
@@ -157,6 +158,7 @@ impl ServiceFamily for CarrierService {
         match self {
             Self::Sf => &["WAYBILLS"],
             Self::Kuaidi100 => &["CALLBACKS"],
+            Self::App => &[],
         }
     }
 }

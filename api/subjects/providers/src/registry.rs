@@ -157,18 +157,6 @@ pub fn is_connected(api: &ApiState, view: &ReadView, method: PaymentMethod) -> A
     Ok(!method.needs_account() || active_account(view, method)?.is_some())
 }
 
-/// Returns the tracking services that have an active account.
-///
-/// # Errors
-/// Storage errors.
-pub fn connected_carriers(view: &ReadView) -> ApiResult<Vec<CarrierService>> {
-    let mut connected = Vec::new();
-    for service in CarrierService::ALL {
-        connected.extend(active_account(view, service)?.map(|_| service));
-    }
-    Ok(connected)
-}
-
 /// Returns the account that takes a service's new payments or parcels.
 ///
 /// # Errors

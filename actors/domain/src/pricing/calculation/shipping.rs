@@ -54,7 +54,8 @@ impl Worksheet<'_> {
         let is_free = zone.free_over_minor.is_some_and(|needed| self.counted().iter().sum::<i64>() >= needed);
         let fee_minor = if is_free { 0 } else { check_total(fee(zone, size(self.basket.lines.iter(), template.by)))? };
         let agreed = self.basket.agreed.as_ref().map(|agreed| agreed.shipping.clone()).unwrap_or_default();
-        let fee_minor = self.own_fee_or(agreed.fee_minor.filter(|_| !is_free).unwrap_or(fee_minor));
+        let given_minor = self.basket.app_fee_minor.or(agreed.fee_minor);
+        let fee_minor = self.own_fee_or(given_minor.filter(|_| !is_free).unwrap_or(fee_minor));
         let tax_rate_ppm = self.decide_fee(template, fee_minor, agreed.tax);
         let fee_minor = self.deducted_fee_minor(fee_minor);
         self.tariff = Some((template, zone));
@@ -77,7 +78,9 @@ impl Worksheet<'_> {
             return Err(RejectionReason::WrongRegion);
         }
         let mut off_minor = self.bill.shipping_minor().min(promotion.off_max_minor.unwrap_or(i64::MAX));
-        if promotion.covers == Some(ShippingCoverage::ItsLines) {
+        let is_covered = |line: usize| lines.contains(&line) || !self.basket.lines[line].0.needs_shipping();
+        let covers_app_fee = self.basket.app_fee_minor.is_some() && (0..self.basket.lines.len()).all(is_covered);
+        if promotion.covers == Some(ShippingCoverage::ItsLines) && !covers_app_fee {
             let fee_without = |lines: &[usize]| {
                 let is_paid_for = |line: &usize| {
                     self.basket.lines[*line].0.needs_shipping() && !lines.contains(line) && !self.ships_free(*line)
@@ -162,6 +165,11 @@ impl RuleSet {
             })
     }
 
+    pub fn has_rate_apps(&self) -> bool {
+        self.tax.policy.as_ref().is_some_and(|policy| policy.app.is_some())
+            || self.shipping_methods.values().any(|method| method.app.is_some())
+    }
+
     pub fn has_same_zones(&self, old: PricedPlace<'_>, new: PricedPlace<'_>) -> bool {
         self.shipping_templates.values().all(|one| one.zone(old.0, old.1, old.2) == one.zone(new.0, new.1, new.2))
     }
@@ -174,7 +182,8 @@ impl RuleSet {
     /// Whether a method is marked as a pick-up, or serves a place without ever charging for it.
     pub fn is_pick_up(&self, method: Uid, (country, region, postcode): PricedPlace<'_>) -> bool {
         let zone = self.template_of(method).and_then(|template| template.zone(country, region, postcode));
-        self.is_collected(Some(method)) || zone.is_some_and(|zone| !zone.charges())
+        let has_app = self.shipping_methods.get(&method).is_some_and(|method| method.app.is_some());
+        self.is_collected(Some(method)) || (!has_app && zone.is_some_and(|zone| !zone.charges()))
     }
 
     pub(super) fn template_of(&self, method: Uid) -> Option<&ShippingTemplate> {

@@ -13,6 +13,7 @@ use super::{
 use crate::{
     address::PricedPlace,
     pricing::{
+        app_rates::GivenTax,
         basket::Article,
         bill::{Bill, BillLine, BillSettings, FeePart},
         rule_set::RuleSet,
@@ -39,12 +40,32 @@ impl TaxDeduction {
 }
 
 impl OrderTax {
+    /// Returns the rates of its bill, for a calculation that must keep them.
+    pub fn as_given(&self, bill: &Bill) -> GivenTax {
+        let rates =
+            bill.lines.iter().zip(&self.lines).map(|(line, basis)| (line.tax_rate_ppm, basis.without_amounts()));
+        GivenTax {
+            lines: rates.enumerate().filter(|(_, rate)| rate.1.has_local_rate()).collect(),
+            fee: self.only_fee(),
+        }
+    }
+
+    /// Returns the tax of the shipping fee, if it has one local rate.
+    pub fn only_fee(&self) -> Option<(u32, TaxBasis)> {
+        let [(rate_ppm, basis)] = &self.fee[..] else { return None };
+        basis.has_local_rate().then(|| (*rate_ppm, basis.without_amounts()))
+    }
+
     pub fn deduction(&self, position: usize) -> Option<TaxDeduction> {
         *self.deductions.get(position)?
     }
 }
 
 impl TaxBasis {
+    fn without_amounts(&self) -> Self {
+        Self { components: self.split(0), ..self.clone() }
+    }
+
     /// Divides an amount of tax, which may be negative, among the components. The whole tax gives their own amounts.
     pub fn split(&self, tax_minor: i64) -> Vec<TaxComponent> {
         let has_amounts = self.components.iter().any(|one| one.tax_minor > 0);
@@ -137,8 +158,31 @@ impl Worksheet<'_> {
 }
 
 impl TaxSheet {
+    fn take(&mut self, given: &GivenTax, bill: &mut Bill) {
+        let fits =
+            |own: &TaxDecision, rate: &(u32, TaxBasis)| own.basis.has_local_rate() && own.basis.place == rate.1.place;
+        for (at, (decision, line)) in self.lines.iter_mut().zip(&mut bill.lines).enumerate() {
+            if let Some(rate) = given.lines.get(&at).filter(|rate| fits(decision, rate)) {
+                decision.take(rate);
+                line.tax_rate_ppm = decision.rate_ppm;
+            }
+        }
+
+        let Some(rate) = &given.fee else { return };
+        let own = self.fee.iter().chain(self.shipped.iter().map(|at| &self.lines[*at])).find(|own| fits(own, rate));
+        if let Some(mut fee) = own.cloned() {
+            fee.take(rate);
+            self.fee = Some(TaxDecision { fee: None, ..fee });
+            self.shipped.clear();
+        }
+    }
+
     /// Writes the taxes into a bill whose purchased lines have these `totals` after discounts.
     pub fn finish(mut self, bill: &mut Bill, totals: &[i64], facts: &TaxFacts) -> (Vec<FeePart>, OrderTax) {
+        if let Some(given) = &facts.given {
+            self.take(given, bill);
+        }
+
         let are_free = self.shipped.iter().all(|at| totals[*at] == 0);
         let weight = |at: usize| if are_free { i64::from(bill.lines[at].quantity) } else { totals[at] };
         let of_goods = self.shipped.iter().map(|at| (self.lines[*at].for_fee(), weight(*at)));

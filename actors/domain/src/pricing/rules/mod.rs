@@ -10,6 +10,7 @@ pub mod postcode;
 pub mod postcode_rates;
 pub mod promotion;
 mod promotion_check;
+pub mod rate_apps;
 pub mod scope;
 pub mod shipping;
 pub mod status;

@@ -10,6 +10,7 @@ use super::{
     faults::CheckedRule,
     place::{canonical_place, country_of_region, is_country, place_codes},
     postcode::{bounds, closeness, is_postcode_pattern, postcode_matches, sort_key},
+    rate_apps::ShippingApp,
     status::RuleStatus,
     tax::STANDARD_TAX_CLASS,
 };
@@ -197,6 +198,12 @@ pub struct ShippingTemplate {
     pub overseas_apart: bool,
 }
 
+fn overseas_code(country: &str, postcode: &str) -> Option<&'static str> {
+    OVERSEAS.iter().find_map(|&(mother, pattern, own)| {
+        (mother == iso_code(country) && postcode_matches(mother, pattern, postcode)).then_some(own)
+    })
+}
+
 fn standard_class() -> String {
     STANDARD_TAX_CLASS.to_owned()
 }
@@ -209,8 +216,7 @@ impl ShippingTemplate {
             return Some(zone).filter(|zone| !zone.no_delivery);
         }
 
-        let mut overseas = OVERSEAS.iter().take_while(|_| self.overseas_apart).filter(|one| one.0 == iso_code(country));
-        let country = overseas.find(|one| postcode_matches(one.0, one.1, postcode)).map_or(country, |one| one.2);
+        let country = if self.overseas_apart { overseas_code(country, postcode).unwrap_or(country) } else { country };
         let listing = |place: &str| self.zones.iter().find(|zone| zone.postcodes.is_empty() && zone.lists(place));
         place_codes(country, region).chain([EVERYWHERE]).find_map(listing)
     }
@@ -314,6 +320,9 @@ pub struct ShippingMethod {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = CONDITION_CHARS_MAX), transform = form::example("cart.weight_g <= 2000"))]
     pub condition: Option<String>,
+    /// The app that gives the fee. The template still decides the places, free shipping and the tax.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub app: Option<ShippingApp>,
 }
 
 fn manual_carrier() -> String {
@@ -325,6 +334,9 @@ impl CheckedRule for ShippingMethod {
         let mut check = Check::default();
         check.code_and_name(&self.code, &self.name);
         check.short_line("/carrier", &self.carrier);
+        if let Some(app) = &self.app {
+            check.short_line("/app/service", &app.service);
+        }
         check.faults
     }
 }
@@ -339,7 +351,7 @@ impl DocumentBody for ShippingMethod {
         read_permission: Permission::SettingsRead,
         audit_topic: AuditTopic::Prices,
         level: SELLING_LEVEL,
-        additions: &[("pick_up", TERMS_LEVEL), ("condition", TERMS_LEVEL)],
+        additions: &[("pick_up", TERMS_LEVEL), ("condition", TERMS_LEVEL), ("app", TERMS_LEVEL)],
         personal_data: None,
     };
     type Action = NoAction;

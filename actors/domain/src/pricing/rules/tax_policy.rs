@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::{
     place::{country_of_region, is_country},
     postcode::is_postcode_pattern,
+    rate_apps::TaxApp,
     status::RuleWindow,
 };
 use crate::{
@@ -132,6 +133,9 @@ pub struct TaxPolicy {
     /// Whether new flat shipping fees are taxed like the goods, and not at the standard rate. Default: true.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub fees_like_goods: Option<bool>,
+    /// The app that gives the rates wherever the policy owes the tax of the buyer's address.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub app: Option<TaxApp>,
 }
 
 impl TaxPolicy {

@@ -161,6 +161,8 @@ pub enum Code {
     ArchiveUnavailable,
     /// The request needs a feature that the cluster only has after its upgrade.
     Upgrading,
+    QuoteChanged,
+    RatesUnavailable,
     /// A maintenance window is active.
     Maintenance,
     /// The write was not confirmed in time. It may have been applied, or may still be.
@@ -171,7 +173,7 @@ pub enum Code {
 
 impl Code {
     /// All codes, for the documentation and the tests.
-    pub const ALL: [Self; 91] = [
+    pub const ALL: [Self; 93] = [
         Self::ValidationFailed,
         Self::UnknownParameter,
         Self::UnknownField,
@@ -260,6 +262,8 @@ impl Code {
         Self::Syncing,
         Self::ArchiveUnavailable,
         Self::Upgrading,
+        Self::QuoteChanged,
+        Self::RatesUnavailable,
         Self::Maintenance,
         Self::OutcomeUnknown,
         Self::DiskGuard,
@@ -366,6 +370,8 @@ impl Code {
             Self::ArchiveUnavailable => (503, "ARCHIVE_UNAVAILABLE", "Archived events cannot be read at the moment"),
             Self::Syncing => (503, "SYNCING", "The node is still catching up"),
             Self::Upgrading => (503, "UPGRADING", "The cluster is being upgraded"),
+            Self::QuoteChanged => (503, "QUOTE_CHANGED", "The order has changed while its rates were requested"),
+            Self::RatesUnavailable => (503, "RATES_UNAVAILABLE", "The shipping fee or the tax cannot be determined"),
             Self::Maintenance => (503, "MAINTENANCE", "The shop is under maintenance; try again later"),
             Self::OutcomeUnknown => (504, "OUTCOME_UNKNOWN", "The outcome is unknown; retry with the same key"),
             Self::DiskGuard => (507, "DISK_GUARD", "The shop cannot save anything new at the moment; try again later"),
@@ -411,6 +417,8 @@ impl Code {
                 | Self::Syncing
                 | Self::ArchiveUnavailable
                 | Self::Upgrading
+                | Self::QuoteChanged
+                | Self::RatesUnavailable
                 | Self::Maintenance
                 | Self::ProviderError
                 | Self::ProviderUnavailable

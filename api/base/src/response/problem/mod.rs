@@ -447,6 +447,15 @@ impl From<WriteError> for Box<Problem> {
                 let details = Details::Coded(serde_json::json!({"flash_sale_id": flash_sale_id}));
                 Problem::new(Code::QueueRequired, detail).with(details).after(SOON)
             }
+            WriteError::NeedsRates(_) => {
+                let detail =
+                    "prices or rules have changed while an app was asked: the request had no effect, repeat it";
+                Problem::new(Code::QuoteChanged, detail).after(SOON)
+            }
+            WriteError::RatesUnavailable => {
+                let detail = "an app has given no rates for this address: check the address, or repeat the request";
+                Problem::new(Code::RatesUnavailable, detail).after(Duration::from_secs(30))
+            }
             WriteError::Revoked => Problem::new(Code::Unauthenticated, "the key was deleted or the session has ended"),
             WriteError::TooManyUnpaid(refusal) => Box::new(Problem::from(&Rejection::from(refusal))),
             WriteError::Upgrading { required, current } => {

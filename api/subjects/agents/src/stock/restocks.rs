@@ -122,9 +122,10 @@ async fn quote(mut call: Call) -> ApiResult<Reply> {
     let (_, agent) = agent_to_read(&call).await?;
     let rejected = |rejection: Rejection| Box::new(Problem::from(&rejection));
     purchase.account = Some(agent.customer_id);
-    let view = call.view(Reading::One).await?;
     let options =
         QuoteOptions { now_ms: call.api.shop.wall_ms(), simulation: None, for_visitor: call.caller.is_buyer() };
+    call.fetch_rates(&purchase, true).await;
+    let view = call.view(Reading::One).await?;
     let pricing = call.price_basket(purchase.items.len(), move |call| {
         let quote = call.api.shop.quote_restocks(&view, &[purchase], &options)?.swap_remove(0).map_err(rejected)?;
         Ok(Reply::json(Success::Ok, &QuoteView::of(&quote, view.index())).read(view.index(), view.staleness()))

@@ -17,7 +17,6 @@ use agora_api_base::{
         reply::Reply,
     },
 };
-use agora_api_providers::registry::connected_carriers;
 use agora_domain::{
     fulfilment::{CarrierService, KNOWN_CARRIERS},
     people::Permission,
@@ -56,16 +55,18 @@ struct CarrierView {
 
 async fn list_known(call: Call) -> ApiResult<Reply> {
     let view = call.view(Reading::Many).await?;
-    let connected = connected_carriers(&view)?;
-    let carriers = KNOWN_CARRIERS.iter().map(|carrier| {
-        let service = |has_number| CarrierService::choose(&connected, &carrier.code.parse().ok()?, has_number);
-        CarrierView {
+    let mut data = Vec::new();
+    for carrier in KNOWN_CARRIERS {
+        let code = carrier.code.parse().expect("it names a carrier");
+        let connected = view.carrier_services(&code)?;
+        let service = |has_number| CarrierService::choose(&connected, &code, has_number);
+        data.push(CarrierView {
             code: carrier.code,
             name: carrier.name,
             chinese_name: carrier.chinese_name,
             tracked_by: service(true),
             issues_waybills: service(false).is_some(),
-        }
-    });
-    Ok(Reply::json(Success::Ok, &CarriersView { data: carriers.collect() }).read(view.index(), view.staleness()))
+        });
+    }
+    Ok(Reply::json(Success::Ok, &CarriersView { data }).read(view.index(), view.staleness()))
 }

@@ -2,14 +2,15 @@
 //!
 //! Its file is passed on unchanged, so it cannot also contain labels in the shop's layout.
 
-use std::time::Duration;
+use std::{collections::BTreeMap, time::Duration};
 
 use agora_api_base::{
     endpoint::Call,
     response::problem::{ApiResult, Code, Details, Problem},
+    shared::app_clients::app_client,
 };
 use agora_api_providers::registry::ProviderRegistry;
-use agora_connectors::{CARRIER_LABELS_MAX, CarrierClient, ProviderError};
+use agora_connectors::{AppClient, AppLabelRequest, AppParcelNumber, CARRIER_LABELS_MAX, CarrierClient, ProviderError};
 use agora_domain::{
     document::DocumentId,
     fulfilment::{CarrierService, Shipment, Tracking, TrackingNo},
@@ -39,12 +40,18 @@ pub(super) async fn own_labels(
     if waybills.is_empty() {
         return Ok(None);
     }
-    if waybills.len() < parcels.len() || waybills.len() > CARRIER_LABELS_MAX {
+    let first = &parcels[0].1.tracking;
+    let is_mixed = parcels.iter().any(|(_, parcel)| issuer(&parcel.tracking) != issuer(first));
+    if is_mixed || waybills.len() > CARRIER_LABELS_MAX {
         return if is_required { Err(several_files(parcels)) } else { Ok(None) };
     }
     let client = call.api.part::<ProviderRegistry>().carrier(&call.api.shop.read_local()?, CarrierService::Sf)?;
     let late = || ProviderError::Unavailable(format!("no labels within {PRINT_TIMEOUT:?}"));
     let printed = match client {
+        _ if first.has_waybill_of_app() => {
+            let printing = print_by_app(call, label_app(call, first)?, first, &waybills);
+            timeout(PRINT_TIMEOUT, printing).await.unwrap_or_else(|_| Err(late()))
+        }
         Some(client) => timeout(PRINT_TIMEOUT, print(call, &*client, &waybills)).await.unwrap_or_else(|_| Err(late())),
         None => Ok(None),
     };
@@ -71,6 +78,30 @@ pub(super) fn expects_own_label(tracking: &Tracking) -> bool {
     tracking.waybill().is_some() || tracking.service == Some(CarrierService::Sf)
 }
 
+/// Returns the carrier of a waybill. Parcels with the same one can share a file.
+fn issuer(tracking: &Tracking) -> Option<&str> {
+    tracking.waybill().map(|_| tracking.carrier.as_str())
+}
+
+fn label_app(call: &Call, tracking: &Tracking) -> ApiResult<Option<AppClient>> {
+    let view = call.api.shop.read_local()?;
+    let Some(id) = view.label_app(&tracking.carrier)? else { return Ok(None) };
+    Ok(Some(app_client(&call.api, &view, id)?.1))
+}
+
+async fn print_by_app(
+    call: &Call,
+    app: Option<AppClient>,
+    tracking: &Tracking,
+    waybills: &[TrackingNo],
+) -> Result<Option<Vec<u8>>, ProviderError> {
+    let app = app.ok_or_else(|| ProviderError::Refused("no active app serves the carrier".into()))?;
+    let number =
+        |no: &TrackingNo| AppParcelNumber { carrier: tracking.carrier.to_string(), tracking_no: no.to_string() };
+    let request = AppLabelRequest { waybills: waybills.iter().map(number).collect() };
+    app.labels(&request, call.api.shop.wall_ms()).await.map(Some)
+}
+
 async fn print(
     call: &Call,
     client: &dyn CarrierClient,
@@ -87,16 +118,14 @@ async fn print(
 
 /// Returns the problem that names the groups of parcels which fit into one file each.
 fn several_files(parcels: &[(DocumentId<Shipment>, ParcelPapers)]) -> Box<Problem> {
-    let ids = |has_waybill: bool| -> Vec<_> {
-        parcels
-            .iter()
-            .filter(|(_, parcel)| parcel.tracking.waybill().is_some() == has_waybill)
-            .map(|(id, _)| *id)
-            .collect()
-    };
-    let (with, without) = (ids(true), ids(false));
-    let groups: Vec<_> = with.chunks(CARRIER_LABELS_MAX).chain([&without[..]]).filter(|ids| !ids.is_empty()).collect();
+    let mut by_issuer = BTreeMap::<_, Vec<_>>::new();
+    for (id, parcel) in parcels {
+        by_issuer.entry(issuer(&parcel.tracking)).or_default().push(*id);
+    }
+    let without = by_issuer.remove(&None);
+    let with = by_issuer.values().flat_map(|ids| ids.chunks(CARRIER_LABELS_MAX));
+    let groups: Vec<_> = with.chain(without.as_deref()).collect();
     let detail =
-        format!("a file of SF Express has at most {CARRIER_LABELS_MAX} labels and no others: print each of the groups");
+        format!("a file of a carrier has at most {CARRIER_LABELS_MAX} labels and no others: print each of the groups");
     Problem::new(Code::LimitExceeded, detail).with(Details::Coded(json!({"groups": groups})))
 }

@@ -16,7 +16,6 @@ use agora_api_base::{
         reply::Reply,
     },
 };
-use agora_api_providers::registry::connected_carriers;
 use agora_domain::{
     Command, Document, Uid,
     document::DocumentId,
@@ -95,8 +94,11 @@ pub fn track(shipment: Uid, report: TrackingReport) -> Command {
 pub(super) async fn current(call: &Call, id: DocumentId<Shipment>) -> ApiResult<(Tracking, Option<CarrierService>)> {
     let view = call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?;
     let Shipment { tracking, .. } = documents::find(&view, id)?.read()?;
-    let service =
-        CarrierService::choose(&connected_carriers(&view)?, &tracking.carrier, tracking.tracking_no.is_some());
+    let service = CarrierService::choose(
+        &view.carrier_services(&tracking.carrier)?,
+        &tracking.carrier,
+        tracking.tracking_no.is_some(),
+    );
     Ok((tracking, service))
 }
 
@@ -107,6 +109,7 @@ pub(super) async fn current(call: &Call, id: DocumentId<Shipment>) -> ApiResult<
 pub async fn call_now(call: &Call, id: DocumentId<Shipment>) -> ApiResult<Command> {
     let (tracking, service) = current(call, id).await?;
     let detail = "no connected service tracks this parcel: check its carrier and number, or add events by hand";
+    // `Sf` repeats the cancellation of any waybill. `App` would also order a new one.
     let canceller = tracking.replaced_waybill.is_some().then_some(CarrierService::Sf);
     // The lane of a service that was disconnected ends the tracking, which also clears a dead letter.
     let service =

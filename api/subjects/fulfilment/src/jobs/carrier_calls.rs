@@ -14,6 +14,7 @@ use agora_api_providers::registry::ProviderRegistry;
 use agora_connectors::{CarrierClient, ProviderError, TrackedParcel, WaybillRequest};
 use agora_domain::{
     Command, Document,
+    app::{App, AppCapability},
     document::{AUDIT_LEVEL, DocumentId, ListKey},
     fulfilment::{CarrierAccount, CarrierCall, CarrierResult, CarrierService, Shipment, TrackingReport},
 };
@@ -21,12 +22,15 @@ use agora_papers::ParcelPapers;
 use futures_util::future::BoxFuture;
 use tokio::time::sleep;
 
+use super::label_apps;
 use crate::carriers::{papers::papers_of, tracking::track};
 
 /// Maximum number of concurrent calls to a service. At 300 ms per call, these are under 30 a second.
 const CALLS_MAX: usize = 8;
 /// Maximum time for a call, which can consist of two requests.
 const CALL_TIMEOUT: Duration = Duration::from_secs(15);
+/// Maximum number of apps that are searched for one with labels.
+const APPS_MAX: usize = 1_000;
 /// Interval between checks for the first account.
 const ACCOUNT_CHECK_PAUSE: Duration = Duration::from_secs(1);
 
@@ -37,20 +41,27 @@ pub fn start(api: &ApiState) {
 }
 
 async fn start_when_used(api: ApiState) -> JobResult {
-    let has_account = || {
-        let view = api.shop.read_local();
-        view.is_ok_and(|view| view.document_ids::<CarrierAccount>(ListKey::ALL, None, false).next().is_some())
-    };
-    while !has_account() {
+    let mut waiting = vec![CarrierService::Sf, CarrierService::Kuaidi100, CarrierService::App];
+    while !waiting.is_empty() {
+        for service in waiting.extract_if(.., |service| is_used(&api, *service).unwrap_or(false)) {
+            let name = service.as_str();
+            let config = LaneConfig { number: service.lane(), name, calls_max: CALLS_MAX, timeout: CALL_TIMEOUT };
+            api.shop.start_lane(config, CarrierConnector { api: api.clone(), service });
+        }
         sleep(ACCOUNT_CHECK_PAUSE).await;
-    }
-    for service in CarrierService::ALL {
-        let config =
-            LaneConfig { number: service.lane(), name: service.as_str(), calls_max: CALLS_MAX, timeout: CALL_TIMEOUT };
-        api.shop.start_lane(config, CarrierConnector { api: api.clone(), service });
     }
     // A job that returns is started again.
     pending().await
+}
+
+fn is_used(api: &ApiState, service: CarrierService) -> ApiResult<bool> {
+    let view = api.shop.read_local()?;
+    if service != CarrierService::App {
+        return Ok(view.document_ids::<CarrierAccount>(ListKey::ALL, None, false).next().is_some());
+    }
+
+    let apps = view.documents::<App>(ListKey::ALL, None, APPS_MAX)?.items;
+    Ok(apps.iter().any(|app| app.read::<App>().is_ok_and(|app| app.capabilities.contains(&AppCapability::Labels))))
 }
 
 struct CarrierConnector {
@@ -73,10 +84,14 @@ impl Connector for CarrierConnector {
                 is_outage: problem.code == Code::ProviderUnavailable,
                 message: problem.detail.into_owned(),
             })?;
-            if self.service == CarrierService::Sf && parcel.tracking.cancellation().is_some() {
-                if is_reused {
-                    return Ok(CallResult::Skipped(track(document.id, TrackingReport::WaybillReused)));
-                }
+            let cancels = parcel.tracking.canceller() == Some(self.service) && parcel.tracking.cancellation().is_some();
+            if cancels && is_reused {
+                return Ok(CallResult::Skipped(track(document.id, TrackingReport::WaybillReused)));
+            }
+            if self.service == CarrierService::App {
+                return label_apps::run(&self.api, document, &parcel, now_ms).await;
+            }
+            if cancels {
                 return cancel_waybill(client.as_deref(), document, now_ms).await;
             }
 
@@ -106,7 +121,7 @@ impl Connector for CarrierConnector {
 
     fn failed(&self, document: &Document, failure: CallFailure, now_ms: i64) -> Option<Command> {
         let Shipment { tracking, .. } = document.read().ok()?;
-        if let Some(calls) = tracking.cancellation().filter(|_| self.service == CarrierService::Sf) {
+        if let Some(calls) = tracking.cancellation().filter(|_| tracking.canceller() == Some(self.service)) {
             let counts = !failure.is_outage || calls.counts_outage(now_ms);
             let report = TrackingReport::Cancellation { error: Some(failure.message), is_final: false };
             return counts.then(|| track(document.id, report));

@@ -44,13 +44,13 @@ pub struct TrackingView {
 struct WaybillView {
     /// Why the last attempt to cancel it has failed.
     last_error: Option<String>,
-    /// That of its cancellation. After `FAILED`, cancel it at SF Express.
+    /// That of its cancellation. After `FAILED`, cancel it at the carrier.
     #[schemars(extend("enum" = ["CANCELLING", "CANCELLED", "FAILED"]))]
     status: &'static str,
     tracking_no: TrackingNo,
 }
 
-fn waybill_view(ReplacedWaybill { tracking_no, calls }: &ReplacedWaybill) -> WaybillView {
+fn waybill_view(ReplacedWaybill { tracking_no, calls, .. }: &ReplacedWaybill) -> WaybillView {
     let status = match calls.next_at {
         Some(_) => "CANCELLING",
         None if calls.is_dead() => "FAILED",

@@ -131,6 +131,18 @@ pub async fn prepare_choices(call: &Call, choices: &mut Vec<CartChoice>) -> ApiR
 
     choices.retain(|choice| has_policy || !matches!(choice, CartChoice::Billing(_)));
     for choice in choices {
+        let area = match choice {
+            CartChoice::Destination(_) if set.has_rate_apps() => continue,
+            CartChoice::Destination(area) | CartChoice::Billing(Some(CartBilling { address: area, .. })) => {
+                area.as_mut()
+            }
+            _ => None,
+        };
+        if let Some(area) = area {
+            area.city = None;
+            area.line1 = None;
+        }
+
         match choice {
             CartChoice::Destination(Some(area))
                 if !has_policy && !has_postcode_zones && !rules.conditions.reads_postcode =>
@@ -193,6 +205,7 @@ impl CartContents {
         }
         check_codes(call, &mut cart.coupon_codes, &[]).await?;
 
+        let view = call.fetch_cart_rates(&cart, view).await?;
         let pricing = call.price_basket(cart.lines.len(), move |call| {
             let mut prices = CartPrices::new(call, view, &cart)?;
             for line in &mut cart.lines {

@@ -260,6 +260,7 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
     for choice in &choices {
         cart.choose(choice.clone());
     }
+    let view = call.fetch_cart_rates(&cart, view).await?;
     let pricing = call.price_basket(cart.lines.len(), move |call| {
         let mut prices = CartPrices::new(call, view, &cart)?;
         choices.extend(prices.choose_cheapest(call, &mut cart)?);
@@ -333,6 +334,7 @@ async fn replace_line(
     cart.replace_line(old_id, Some(line.clone()));
     count_size(call, &cart)?;
 
+    let view = call.fetch_cart_rates(&cart, view).await?;
     let prices = call.price_basket(cart.lines.len(), move |call| CartPrices::new(call, view, &cart)).await?;
     if given.is_some() {
         prices.check_values(&line)?;
@@ -377,6 +379,7 @@ async fn set_line(call: &Call, quantity: u32, fields: Option<GivenValues>) -> Ap
 
     let line = CartLine::new(sku_id, quantity, sku.terms.price.into());
     cart.set_line(line.clone());
+    let view = call.fetch_cart_rates(&cart, view).await?;
     let pricing = call.price_basket(cart.lines.len(), move |call| Ok((CartPrices::new(call, view, &cart)?, cart)));
     let (prices, cart) = pricing.await?;
     count_size(call, &cart)?;
@@ -419,12 +422,14 @@ async fn show_read(call: &Call, view: ReadView, stored: StoredCart, success: Suc
     let lines = stored.cart.lines.len();
     let index = view.index();
     let staleness = view.staleness();
+    let view = call.fetch_cart_rates(&stored.cart, view).await?;
     let show = move |call: &Call| Ok(show_cart(call, view, stored, success)?.read(index, staleness));
     call.price_basket(lines, show).await
 }
 
 async fn show_written(call: &Call, view: ReadView, written: &Written, success: Success) -> ApiResult<Reply> {
     let stored = StoredCart::new(written_document(written)?)?;
+    let view = call.fetch_cart_rates(&stored.cart, view).await?;
     let reply = call.price_written(stored.cart.lines.len(), move |call| show_cart(call, view, stored, success)).await?;
     Ok(reply.written(written.index, written.replayed))
 }

@@ -194,6 +194,7 @@ async fn check_out(mut call: Call) -> ApiResult<Reply> {
     };
     // The token would show the order with its codes.
     let has_token = cart.account().is_none() && gets_guest_tokens(&call, &view)? && !hides_code;
+    drop(view);
 
     if let Some(vat_id) = billing.as_ref().and_then(|billing| billing.vat_id.as_deref()) {
         verify_for_order(&call, vat_id).await;

@@ -219,9 +219,11 @@ async fn quote(mut call: Call) -> ApiResult<Reply> {
     let (purchase, terms, _) = read(&call, &bytes)?;
     call.check_guesses(&purchase.coupon_codes).await?;
     let taxed_by = taxed_by(&call, billing).await;
-    let view = call.view(Reading::One).await?;
     let options = QuoteOptions { now_ms: call.api.shop.wall_ms(), simulation: None, for_visitor: false };
-    let quote = call.api.shop.quote(&view, &Purchase { manual: Some(terms), taxed_by, ..purchase }, &options)?;
+    let purchase = Purchase { manual: Some(terms), taxed_by, ..purchase };
+    call.fetch_rates(&purchase, false).await;
+    let view = call.view(Reading::One).await?;
+    let quote = call.api.shop.quote(&view, &purchase, &options)?;
     let mut quote = quote.map_err(|rejection| Box::new(Problem::from(&rejection)))?;
     let waived = Money::new(quote.priced.waived_minor, quote.priced.bill.currency);
     quote.exceeded.extend(approval_rules(&call, &view)?.check_waived(waived).err());

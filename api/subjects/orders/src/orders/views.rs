@@ -25,7 +25,7 @@ use agora_domain::{
     media::PictureHash,
     order::PaymentMethod,
     people::Permission,
-    pricing::{Bill, DeliveryDays},
+    pricing::{Bill, DeliveryDays, RateOrigins},
 };
 use agora_language::Language;
 use schemars::JsonSchema;
@@ -84,6 +84,9 @@ pub struct OrderView<'a> {
     /// The delivery time that the buyer was promised, in working days.
     #[serde(skip_serializing_if = "Option::is_none")]
     delivery_days: Option<DeliveryDays>,
+    /// Present if an app is in charge of the shipping fee or of the tax rates.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    rates_from: Option<RateOrigins>,
     /// As they were sold, followed by the gifts. Refunds and reductions do not change them.
     lines: Lines<'a>,
     /// The buyer's note.
@@ -277,6 +280,7 @@ impl<'a> OrderView<'a> {
             },
             amount_due: order.amount_due().map(MoneyView::from),
             delivery_days: detailed.and_then(Order::delivery_days),
+            rates_from: detailed.and_then(Order::rate_origins),
             lines: Lines { order, bill, reader: None },
             entered: EnteredView::of(order.order_fields(), false),
             note: &order.note,

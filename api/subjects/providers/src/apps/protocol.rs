@@ -5,9 +5,19 @@ use agora_api_base::{
     access::auth::Access,
     endpoint::Endpoint,
     response::{problem::Success, reply::Reply},
+    shared::rate_calls::read_rates,
 };
-use agora_connectors::{AppPayment, AppPaymentState, AppRefund, AppRefundState, ProviderError, read_answer};
-use agora_domain::{app::AppCapability, order::PaymentMethod, payments::PaymentReport, people::Permission};
+use agora_connectors::{
+    AppLabelRequest, AppLabels, AppParcel, AppParcelNumber, AppPayment, AppPaymentState, AppRefund, AppRefundState,
+    AppScans, AppWaybill, ProviderError, read_answer,
+};
+use agora_domain::{
+    app::AppCapability,
+    order::PaymentMethod,
+    payments::PaymentReport,
+    people::Permission,
+    pricing::{AppTaxRates, RatedGoods, ServiceRates},
+};
 use schemars::JsonSchema;
 use serde_json::Value;
 
@@ -37,16 +47,38 @@ struct AppProtocol {
     refund_create: AppCall<AppRefund<'static>, AppRefundState>,
     /// Requests the state of a refund. An unknown one gets the status 404.
     refund_query: AppCall<AppRefund<'static>, AppRefundState>,
+    /// Requests the fees of all services for a parcel.
+    shipping_rates: AppCall<RatedGoods, ServiceRates>,
+    /// Requests the tax rates of goods at an address. It reports no sale.
+    tax_rates: AppCall<RatedGoods, AppTaxRates>,
+    /// Buys a label. For a known `reference`, the app returns the same number.
+    waybill_create: AppCall<AppParcel, AppWaybill>,
+    /// Requests labels for printing.
+    waybill_labels: AppCall<AppLabelRequest, AppLabels>,
+    /// Requests the events of a parcel every two hours, also for a number that staff have typed.
+    waybill_track: AppCall<AppParcelNumber, AppScans>,
+    /// Cancels an unused label. It may be repeated.
+    waybill_cancel: AppCall<AppParcelNumber, AppDone>,
 }
+
+/// An empty object.
+#[derive(JsonSchema)]
+#[allow(dead_code, reason = "it only declares a schema")]
+struct AppDone {}
 
 /// Judges the answer to a sample. Receives the `data` and the answer.
 type AnswerCheck = fn(&Value, &Value) -> Result<(), ProviderError>;
 
-/// The calls of a check, in their order. Refunds are missing, because they need a real payment.
+/// The calls of a check, in their order. Refunds and labels are missing, because they move real money.
 pub const CHECKED_CALLS: &[(&str, AppCapability, AnswerCheck)] = &[
     ("payment.create", AppCapability::Payments, |_, answer| expect_payment(answer, true, "OPEN")),
     ("payment.query", AppCapability::Payments, |_, answer| expect_payment(answer, false, "OPEN")),
     ("payment.close", AppCapability::Payments, |_, answer| expect_payment(answer, false, "CLOSED")),
+    ("shipping.rates", AppCapability::ShippingRates, |data, answer| {
+        read_rates(false, &read_answer(data)?, answer).map(drop)
+    }),
+    ("tax.rates", AppCapability::Tax, |data, answer| read_rates(true, &read_answer(data)?, answer).map(drop)),
+    ("waybill.track", AppCapability::Labels, |_, answer| AppScans::read(answer).map(drop)),
 ];
 
 /// Some providers cannot close a payment before it expires, so it may always stay open.

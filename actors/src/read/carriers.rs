@@ -1,0 +1,42 @@
+//! The services that can be called about the parcels of a carrier.
+
+use agora_domain::{
+    Uid,
+    app::{App, AppCapability},
+    document::ListKey,
+    fulfilment::{CarrierAccount, CarrierCode, CarrierService},
+    id::PrefixedId,
+};
+use agora_storage::Result;
+
+use super::{ReadView, SCAN_MAX};
+
+impl ReadView {
+    /// Returns the oldest active app that issues the labels of a carrier.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn label_app(&self, carrier: &CarrierCode) -> Result<Option<Uid>> {
+        let serves =
+            |app: App| app.offers(AppCapability::Labels) && app.carriers.iter().any(|one| carrier.has_name(one));
+        for id in self.document_ids::<App>(ListKey::ALL, None, false).take(SCAN_MAX) {
+            let id = id?.uid();
+            if self.content::<App>(id)?.is_some_and(serves) {
+                return Ok(Some(id));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Returns the services with an active account, and the app if one serves this carrier.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn carrier_services(&self, carrier: &CarrierCode) -> Result<Vec<CarrierService>> {
+        let mut connected = Vec::from_iter(self.label_app(carrier)?.map(|_| CarrierService::App));
+        for service in CarrierService::ALL {
+            connected.extend(self.document_by_code::<CarrierAccount>(service.as_str())?.map(|_| service));
+        }
+        Ok(connected)
+    }
+}
