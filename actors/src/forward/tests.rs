@@ -12,6 +12,7 @@ mod fulfilment;
 mod integrators;
 mod order_terms;
 mod payments;
+mod rates;
 #[path = "../../apply/tests/releases/reader.rs"]
 mod reader;
 mod selling;
@@ -183,6 +184,7 @@ fn requests() -> impl Iterator<Item = Forwarded> {
         .chain(order_terms::commands())
         .chain(carts::commands())
         .chain([order_terms::tax_correction()])
+        .chain([rates::command(), rates::label_call()])
         .chain(order_terms::own_fields());
     commands().into_iter().chain(later).map(move |command| Forwarded {
         key,
@@ -222,6 +224,7 @@ fn replies() -> Vec<ForwardReply> {
     replies.push(reply(Answer::Order { order: Box::new(shipped()), no_change: false }));
     replies.push(reply(Answer::Order { order: Box::new(placed_with_pictures()), no_change: false }));
     replies.push(reply(Answer::Order { order: Box::new(edited()), no_change: false }));
+    replies.extend(rates::errors().map(ForwardReply::No));
     replies
 }
 

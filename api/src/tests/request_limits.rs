@@ -188,9 +188,10 @@ fn fields<'a>(schema: &'a Value, path: &[String], requests: &BTreeSet<&str>) -> 
 }
 
 /// Returns the other fields without which one is not checked.
-fn companions(pointer: &str, size: i64) -> Value {
+fn companions(samples: &Samples, pointer: &str, size: i64) -> Value {
     match pointer {
         "/variants/0/options" => json!({"options": Vec::from_iter((0..size.min(5)).map(|row| format!("o{row}")))}),
+        "/app/service" => json!({"app": {"app_id": samples.ids["app_"]}}),
         "/variants/0/on_hand" => json!({"variants": [{"code": "NEW", "price": money(1)}]}),
         "/zones/0/delivery_days/min" => {
             json!({"zones": [{"regions": ["CN"], "first_fee_minor": 0, "delivery_days": {"max": 365}}]})
@@ -228,7 +229,7 @@ impl Trial<'_> {
 
     async fn errors(&self, kind: &Value, size: i64) -> Errors {
         let (mut body, pointer) = (self.samples.value(self.schema, ""), self.pointer());
-        for others in [kind, &companions(&pointer, size)] {
+        for others in [kind, &companions(self.samples, &pointer, size)] {
             body.as_object_mut().unwrap().extend(others.as_object().unwrap().clone());
         }
         let name = self.path.iter().rfind(|step| *step != "0").unwrap();

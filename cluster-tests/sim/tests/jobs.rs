@@ -3,7 +3,15 @@
 
 use std::{collections::BTreeSet, sync::Arc, thread, time::Duration};
 
-use agora_actors::{RaftConfig, ShopConfig};
+use agora_actors::{
+    RaftConfig, ShopConfig,
+    domain::{
+        app::App,
+        document::DocumentId,
+        id::PrefixedId,
+        pricing::{RateAnswer, RateQuestion},
+    },
+};
 use agora_history::NodeId;
 use agora_scenario::{
     admin::Admin,
@@ -72,6 +80,45 @@ async fn every_node_gets_a_picture(cluster: &SimCluster, uploader: NodeId) {
     }
 }
 
+/// Each node has received another fee. The simulation has no outside world, so they are put into the caches.
+async fn a_retry_keeps_the_first_answer_of_an_app(cluster: &SimCluster) {
+    let leader = Admin::new(Arc::new(cluster.clone())).wait_for_leader(TIMEOUT).await.unwrap();
+    let first = leader % 3 + 1;
+    let second = first % 3 + 1;
+    let create = async |path: &str, body: Value| send(cluster, first, Method::POST, path, body.to_string()).await;
+
+    let app =
+        create("apps", json!({"name": "Rates", "url": "https://localhost", "capabilities": ["SHIPPING_RATES"]})).await;
+    let zones = json!([{"regions": ["*"], "first_fee_minor": 900}]);
+    let template = create("shipping-templates", json!({"code": "POST", "by": "WEIGHT", "zones": zones})).await;
+    let method = json!({"code": "POST", "template_id": template["id"], "app": {"app_id": app["id"], "service": "A"}});
+    let method = create("shipping-methods", method).await;
+    let variant = json!({"code": "LAMP", "price": {"amount": 1_000, "currency": "CNY"}, "on_hand": 1});
+    let lamp = create("products", json!({"title": "Lamp", "status": "ACTIVE", "variants": [variant]})).await;
+    let buyer = create("customers", json!({"name": "Ada", "email": "ada@example.com"})).await;
+
+    let to = json!({"name": "Ada", "country": "DE", "postal_code": "10115", "city": "Berlin", "line1": "Road 1"});
+    let line = json!({"sku_code": "LAMP", "quantity": 1, "weight_g": 0, "tax_class": "standard"});
+    let question = RateQuestion {
+        app: DocumentId::<App>::parse_prefixed(app["id"].as_str().unwrap()).unwrap().uid(),
+        is_about_tax: false,
+        goods: serde_json::from_value(json!({"currency": "CNY", "to": to, "lines": [line]})).unwrap(),
+    };
+    for node in cluster.nodes() {
+        let shop = cluster.machine(node).unwrap().shop().unwrap();
+        let rates = json!({"rates": [{"service": "A", "fee_minor": node, "currency": "CNY"}]});
+        shop.rates().put(question.key(), RateAnswer::Shipping(serde_json::from_value(rates).unwrap()), i64::MAX / 2);
+    }
+
+    let items = json!([{"sku_id": lamp["variants"][0]["sku_id"], "quantity": 1}]);
+    let order = json!({"user_id": buyer["id"], "items": items, "address": to, "shipping_method_id": method["id"]});
+    let placed = create("orders", order.clone()).await;
+    assert_eq!(placed["totals"]["grand_total"]["amount"], 1_000 + first);
+
+    cluster.act(Act::Kill(BTreeSet::from([leader]))).await.unwrap();
+    assert_eq!(send(cluster, second, Method::POST, "orders", order.to_string()).await["totals"], placed["totals"]);
+}
+
 async fn kill_the_leader_during_an_import(cluster: SimCluster) -> turmoil::Result {
     let leader = Admin::new(Arc::new(cluster.clone())).wait_for_leader(TIMEOUT).await.unwrap();
     let other = leader % 3 + 1;
@@ -95,6 +142,7 @@ async fn kill_the_leader_during_an_import(cluster: SimCluster) -> turmoil::Resul
     cluster.act(Act::Start(leader)).await.unwrap();
     until(&cluster, leader, "skus?limit=1", |page| page["data"] != json!([])).await;
     every_node_gets_a_picture(&cluster, other).await;
+    a_retry_keeps_the_first_answer_of_an_app(&cluster).await;
     Ok(())
 }
 

@@ -10,8 +10,8 @@ use agora_domain::{
         TermsDate, TermsDates,
     },
     pricing::{
-        DeliveryDays, FeePart, MissedBalance, OrderTax, TaxBasis, TaxBuyer, TaxComponent, TaxDeduction, TaxFlag,
-        TaxReason,
+        DeliveryDays, FeePart, MissedBalance, OrderTax, RateOrigin, RateOrigins, TaxBasis, TaxBuyer, TaxComponent,
+        TaxDeduction, TaxFlag, TaxReason,
     },
     shop::Rounding,
 };
@@ -73,10 +73,19 @@ pub fn record(shop: &mut Recorder) {
     let dates = TermsDates { order: date, lines: vec![date], promotions: vec![(Uid(9), date)], shipping: date };
     let fee = Part::FeeParts(vec![FeePart { tax_rate_ppm: 70_000, tax_minor: 14, payable_minor: 214 }]);
     let days = Part::DeliveryDays(DeliveryDays { min: 2, max: 4 });
+    let rates = Part::Rates(RateOrigins { shipping: Some(RateOrigin::App), tax: Some(RateOrigin::Fallback) });
     let addition = place(
         shop,
         89,
-        vec![bill(Rounding::HalfEven, None), fee, Part::KeptTerms(Arc::new(dates)), Part::AddsTo(id), tax(), days],
+        vec![
+            bill(Rounding::HalfEven, None),
+            fee,
+            Part::KeptTerms(Arc::new(dates)),
+            Part::AddsTo(id),
+            tax(),
+            days,
+            rates,
+        ],
     );
     step(shop, addition, Confirmed, &[Part::Reconfirmed]);
     step(shop, id, Paid, &[Part::Addition(addition)]);

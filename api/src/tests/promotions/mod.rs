@@ -1,6 +1,7 @@
 //! What a merchant expects of promotions: their `prices`, their `refunds`, and the `tax` after them.
 
 mod additions;
+mod app_rates;
 mod edits;
 mod exchanges;
 mod later_settings;

@@ -100,7 +100,7 @@ fn printed(got: &Got) -> String {
 #[tokio::test]
 async fn keys_are_checked_and_never_returned() {
     let depot = Depot::start().await;
-    assert_eq!(depot.read("lanes").await.expect(200)["data"].as_array().unwrap().len(), 11);
+    assert_eq!(depot.read("lanes").await.expect(200)["data"].as_array().unwrap().len(), 12);
     for (service, secret) in [("sf", "check_word"), ("kuaidi100", "key")] {
         let problem = depot.add_account(service, json!({secret: "two words"})).await.expect(400);
         assert!(problem["errors"].as_array().unwrap().len() == 2 && !problem.to_string().contains("two words"));
