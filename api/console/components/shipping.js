@@ -145,7 +145,7 @@ async function savePapers(papers, ids, onGaps, query) {
     if (n)
       toast(
         t(
-          '{n} SF Express parcel has the shop’s label, which the courier may refuse.|{n} SF Express parcels have the shop’s label, which the courier may refuse.',
+          '{n} parcel has the shop’s label, which the courier may refuse.|{n} parcels have the shop’s label, which the courier may refuse.',
           { n },
         ),
         { isWarning: true },
@@ -219,7 +219,7 @@ export function PrintButtons({ ids, unshipped, location, size }) {
       <${Dialog} title=${t('Couldn’t create the PDF')} onClose=${() => dismiss(problem)}>
         ${problem.body?.details?.layout ? html`
           <div class="stack">
-            <${Banner} tone="bad" text=${t('SF Express hasn’t printed its labels.')} detail=${problem.body.detail} />
+            <${Banner} tone="bad" text=${t('The carrier hasn’t printed its labels.')} detail=${problem.body.detail} />
             <p class="small dim">${t('You can print the shop’s own labels instead. The courier may not accept them.')}</p>
             <${Button} icon="printer" busy=${busy} onClick=${save('labels', 'shop')}>
               ${t('Print the shop’s labels')}

@@ -42,7 +42,8 @@ const messageLanes = () => ({
 const kinds = () => ({ payment: t('Payment'), refund: t('Refund'), withdrawal: t('Payout to an agent') });
 
 /** @param {string} name */
-const laneName = name => trackingServices()[name]?.name ?? messageLanes()[name] ?? methodName(name);
+const laneName = name =>
+  name === 'app' ? t('Labels from apps') : (trackingServices()[name]?.name ?? messageLanes()[name] ?? methodName(name));
 
 /** Most shops use few of the media for messages. @param {import('../types').Lane} lane */
 const isShown = lane => !(lane.name in messageLanes()) || lane.succeeded + lane.failed + lane.in_flight + lane.waiting > 0;

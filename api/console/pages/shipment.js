@@ -151,7 +151,7 @@ function ReplacedWaybill({ tracking_no: no, status, last_error }) {
   const text = {
     CANCELLING: t('The replaced waybill {no} will be cancelled within 30 minutes, unless a parcel gets its number.', { no }),
     CANCELLED: t('The replaced waybill {no} is cancelled. Destroy its label.', { no }),
-    FAILED: t('The shop couldn’t cancel the replaced waybill {no}. Cancel it at SF Express.', { no }),
+    FAILED: t('The shop couldn’t cancel the replaced waybill {no}. Cancel it at the carrier.', { no }),
   }[status];
   return html`<${Banner} tone=${status === 'FAILED' ? 'bad' : undefined} text=${text} detail=${last_error} />`;
 }
@@ -183,8 +183,8 @@ const actions = ({ carrier, tracking_no, tracking }) => [
     icon: 'pencil',
     label: t('Correct tracking number'),
     note:
-      tracking.service === 'sf'
-        ? t('Tracking starts again with the new number. An unused waybill of SF Express is cancelled.')
+      tracking.service === 'sf' || tracking.service === 'app'
+        ? t('Tracking starts again with the new number. An unused waybill is cancelled.')
         : t('Tracking starts again with the new number.'),
     verb: t('Save'),
     initial: { carrier, tracking_no },

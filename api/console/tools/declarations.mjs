@@ -28,6 +28,7 @@ const SETTINGS = {
   '/config/tax': [
     'classes/*/rates',
     'policy/collects_in/*',
+    'policy/app',
     'policy/territories/*',
     'policy/needs_registration',
     'policy/fees_like_goods',

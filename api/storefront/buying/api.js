@@ -64,7 +64,8 @@ async function exchange(method, path, { body, token, key, index, consistency }) 
     } catch {
       problem = new Problem(0, {});
     }
-    const lasts = [429, 507].includes(problem.status) || problem.code === 'UPGRADING' || problem.code === 'MAINTENANCE';
+    const lasts =
+      [429, 507].includes(problem.status) || ['UPGRADING', 'MAINTENANCE', 'RATES_UNAVAILABLE'].includes(problem.code ?? '');
     const isCartRejected = problem.code === 'OVERLOADED' && path === '/carts' && !token;
     if (!problem.isTemporary || lasts || attempt >= (isCartRejected ? BUSY_CART_ATTEMPTS_MAX : ATTEMPTS_MAX)) throw problem;
     await sleep(Math.min(4_000, 125 * 2 ** attempt) * (0.75 + Math.random() / 2));

@@ -143,13 +143,13 @@ export const checkVatId = vat_id =>
 /**
  * Prices the cart for a place. If its shipping method does not go there, the cheapest one is chosen.
  * @param {string} country @param {string | null} region
- * @param {{ postal_code?: string, billing?: object | null }} details each is absent unless a price depends on it
+ * @param {{ postal_code?: string, city?: string, line1?: string, billing?: object | null }} details each is absent unless a price depends on it
  */
-export const deliverTo = (country, region, { postal_code, billing }) =>
+export const deliverTo = (country, region, { postal_code, city, line1, billing }) =>
   inTurn(async () => {
-    const destination = { country, region, postal_code };
+    const destination = { country, region, postal_code, city, line1 };
     // The cart does not show its billing data, so that cannot be compared.
-    const hasNewDetails = billing !== undefined || postal_code !== cart.value.destination?.postal_code;
+    const hasNewDetails = billing !== undefined || !!(city || line1) || postal_code !== cart.value.destination?.postal_code;
     if (hasNewDetails) await write('PATCH', '', { destination, billing, cheapest_shipping: true });
 
     const isThere = () => cart.value.destination?.country === country && cart.value.destination.region === region;

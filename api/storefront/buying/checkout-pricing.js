@@ -5,10 +5,10 @@ import { cart, changeCart, checkVatId, deliverTo } from './cart.js';
 import { useAction } from './page.js';
 import { shopRules } from './shop-rules.js';
 
-/** Time without input after which a postcode or a VAT id is priced. */
-const TYPING_MS = 500;
+/** Time without input after which a postcode or a VAT id is priced. A call to an app can cost money. */
+const TYPING_MS = shopRules.prices_by_street ? 1_000 : 500;
 
-/** @typedef {{ country: string, region: string | null, postal_code?: string }} Place */
+/** @typedef {{ country: string, region: string | null, postal_code?: string, city?: string, line1?: string }} Place */
 
 /** @param {string} country */
 export const isPricedByPostcode = country => !!shopRules.postcode_countries?.includes(country);
@@ -41,14 +41,19 @@ export function useCheckoutPricing(place, billing, causes) {
 
       // The order checks the id again, so the cart has it also while VIES is unavailable.
       const billed = address || result ? { address, vat_id: result ? vatId : null } : null;
-      const details = { postal_code: place?.postal_code, billing: hasPolicy ? billed : undefined };
+      const details = {
+        postal_code: place?.postal_code,
+        city: place?.city,
+        line1: place?.line1,
+        billing: hasPolicy ? billed : undefined,
+      };
       if (place) await deliverTo(place.country, place.region, details);
       // Without fields for a place, the buyer could not correct an earlier destination.
       else if (cart.value.destination || hasPolicy) await changeCart({ destination: null, billing: details.billing });
       setVat({ id: vatId, result });
     });
 
-  const typed = [place?.postal_code, address?.postal_code, vatId].join('\n');
+  const typed = [place?.postal_code, place?.city, place?.line1, address?.postal_code, vatId].join('\n');
   const [settled, settle] = useState(typed);
   const isTyping = typed !== settled;
   useLayoutEffect(() => {

@@ -211,8 +211,13 @@ function Checkout({
   // After a rejection, the rules may no longer be those that came with the page.
   const wasRejected = useRef(false);
   wasRejected.current ||= ['PRICE_CHANGED', 'NOT_DELIVERABLE'].includes(form.problem?.code ?? '');
-  const needsRegion = region && (wasRejected.current || shopRules.judges_address || shopRules.tax_area || affectsPrice(region, regions, territories));
-  const pricedPlace = hasPlace ? { country: address.country, region: needsRegion ? region : null, postal_code } : null;
+  const needsRegion =
+    region &&
+    (wasRejected.current || shopRules.judges_address || shopRules.tax_area || affectsPrice(region, regions, territories));
+  // An app must be asked about the same address for the cart and for the order.
+  const isPricedByStreet = shopRules.prices_by_street && has_goods_to_ship && address.line1;
+  const street = isPricedByStreet ? { region, postal_code: address.postal_code, city: address.city, line1: address.line1 } : {};
+  const pricedPlace = hasPlace ? { country: address.country, region: needsRegion ? region : null, postal_code, ...street } : null;
   // VIES may have given the order another answer than the form.
   const vatRejection = useRef(/** @type {unknown} */ (null));
   if (billed?.vat_id && form.problem?.code === 'PRICE_CHANGED') vatRejection.current = form.problem;

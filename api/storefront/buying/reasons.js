@@ -13,6 +13,8 @@ export function explain({ code, status, details, message, isTemporary }) {
         before: money(details.expected_total),
         now: money(details.grand_total),
       });
+    case 'RATES_UNAVAILABLE':
+      return t('We can’t work out shipping or tax. Please check your address, or try again in a minute.');
     case 'QUOTE_STALE':
       return t('Your cart was changed in another window. Please check it and try again.');
     case 'COUPON_INVALID':

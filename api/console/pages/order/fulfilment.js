@@ -59,7 +59,8 @@ export function Parcels({ order, needsNoParcel }) {
       <//>
     `;
   const promise = order.delivery_days ? ` · ${deliveryTime(order.delivery_days)}` : '';
-  const method = order.shipping_method && `${t('Shipping method')}${colon()}${order.shipping_method.name}${promise}`;
+  const fallback = order.rates_from?.shipping === 'FALLBACK' ? ` · ${t('The app gave no fee, so your own was used.')}` : '';
+  const method = order.shipping_method && `${t('Shipping method')}${colon()}${order.shipping_method.name}${promise}${fallback}`;
   return html`
     <${Card}
       title=${t('Shipment')}

@@ -41,6 +41,7 @@ export function OrderTax({ order }) {
             ]}
           />
         `) ?? html`<p class="small dim">${taxReasons().UNRECORDED}</p>`}
+        ${order.rates_from?.tax === 'FALLBACK' && html`<p class="small warn">${t('The app gave no rates, so your own were used.')}</p>`}
         ${order.tax_flags?.map(flag => html`
           <p class="small warn">${taxFlags()[flag]}</p>
         `)}

@@ -22,6 +22,7 @@ import { Banner } from '../../components/state.js';
 import { ConditionEditor } from '../conditions/editor.js';
 import { SettingsPage } from './frame.js';
 import { Postcodes } from './postcodes.js';
+import { ShippingApp } from './rate-app.js';
 
 /** @typedef {import('../../types').ShippingTemplate} Template */
 /** @typedef {import('../../types').ShippingMethod} Method */
@@ -75,7 +76,7 @@ export default function Shipping() {
             <${Icon} name="truck" />
             <span class="two-lines">
               <b class="strong">${one.name}</b>
-              <small class="faint">${summary(templateOf(one))}</small>
+              <small class="faint">${one.app ? `${t('Fee from an app')} · ${one.app.service}` : summary(templateOf(one))}</small>
             </span>
             <span class="end">
               <${RuleBadge} of=${one} />
@@ -255,6 +256,7 @@ const carrierFields = (field, hasStatus, currency) => html`
     ...${field('condition', t('Only if'))}
     help=${t('A condition on products must be true for every item in the parcel.')}
   />
+  ${hasStatus && html`<${ShippingApp} field=${field} />`}
 `;
 
 /** @param {{ old?: Method, code: string, templates: string[][], onClose: () => void }} props */

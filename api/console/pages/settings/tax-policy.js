@@ -10,6 +10,7 @@ import { Chips, Code, Group, Minor, Moment, Optional, Rows } from '../../compone
 import { ScheduleFields, scheduleText } from '../../components/rule.js';
 import { FieldCard } from './frame.js';
 import { Postcodes } from './postcodes.js';
+import { TaxApp } from './rate-app.js';
 
 /** @typedef {import('../../components/form.js').Binder} Binder */
 
@@ -84,6 +85,7 @@ export function TaxPolicy({ field, country, faults = [] }) {
         blank=${{ place: isFederal ? country : null }}>
         ${(/** @type {number} */ n) => html`<${Registration} field=${field} at=${`policy/collects_in/${n}`} country=${country} />`}
       <//>
+      <${TaxApp} field=${field} />
       <${TaxArea} field=${field} hasFault=${faults.some(one => /^\/policy\/(members|territories)/.test(one.pointer))} />
     <//>
   `;
