@@ -162,7 +162,8 @@ document.addEventListener('keydown', event => {
   summary.focus();
 });
 
-const form = find('form[role=search]');
+// A theme may have no search.
+const form = find('form[role=search]') ?? document.createElement('form');
 let pause = 0;
 form.addEventListener('input', (/** @type {InputEvent} */ event) => {
   clearTimeout(pause);

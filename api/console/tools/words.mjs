@@ -79,6 +79,12 @@ const needed = {
     ...keysOf([...sourcesIn('../storefront/buying'), 'lib/fulfilment.js', 'components/own-field.js']),
     ...OF_COMPONENTS,
     ...matchesIn(rustIn('storefront/src'), /\.(?:say|fill)\(\s*"([^"]*)"/g),
+    ...matchesIn(
+      readdirSync(new URL('../storefront/theme', root), { recursive: true })
+        .filter(name => name.endsWith('.html'))
+        .map(name => `../storefront/theme/${name}`),
+      /\bt\("([^"]*)"/g,
+    ),
     ...matchesIn(sourcesIn('pages/shop/look'), /firstText\(look.shop, '([^']*)'/g),
   ],
 };

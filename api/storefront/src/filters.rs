@@ -48,19 +48,15 @@ pub fn translate(rows: &StoreRows, properties: &mut [Vec<PropertyCount>]) -> Api
     Ok(())
 }
 
-/// Returns the `list` at `path` with its orders and filters.
-pub fn around(visit: &Visit, path: &str, choice: &ListChoice<'_>, page: &TilePage, list: &Markup) -> Markup {
+/// Returns the form of the list at `path`, and the links to its orders and chosen filters.
+pub fn controls(visit: &Visit, path: &str, choice: &ListChoice<'_>, page: &TilePage) -> [Markup; 2] {
     let has_many = page.count.is_some_and(|count| count > FEW_PRODUCTS);
-    html! {
-        div.browse {
-            @if choice.narrows() || has_many || !page.properties.is_empty() { (form(visit, path, choice, page)) }
-            div {
-                @if !page.tiles.is_empty() || choice.only_available { (choice.links(visit, path)) }
-                @if choice.narrows() { (chosen(visit, path, choice, page)) }
-                (list)
-            }
-        }
-    }
+    let has_form = choice.narrows() || has_many || !page.properties.is_empty();
+    let links = html! {
+        @if !page.tiles.is_empty() || choice.only_available { (choice.links(visit, path)) }
+        @if choice.narrows() { (chosen(visit, path, choice, page)) }
+    };
+    [html! { @if has_form { (form(visit, path, choice, page)) } }, links]
 }
 
 fn counted<'a>(page: &'a TilePage, filter: &str) -> Option<&'a PropertyCount> {

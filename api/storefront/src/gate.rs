@@ -70,15 +70,19 @@ pub async fn knock(api: &ApiState, visit: &Visit, form: Option<Body>, network: O
 }
 
 fn admitted(visit: &Visit, next: &WebLink, pass: &str, age_s: u64) -> Knock {
+    Knock::Admitted(Box::new(redirect_with_cookie(visit, next.encoded(), &format!("{PASS_COOKIE_START}{pass}"), age_s)))
+}
+
+pub fn redirect_with_cookie(visit: &Visit, next: String, cookie: &str, age_s: u64) -> Response {
     let secure = if visit.complete("/", &[], None).starts_with("https:") { "; Secure" } else { "" };
-    let cookie = format!("{PASS_COOKIE_START}{pass}; Path=/; Max-Age={age_s}; HttpOnly; SameSite=Lax{secure}");
+    let cookie = format!("{cookie}; Path=/; Max-Age={age_s}; HttpOnly; SameSite=Lax{secure}");
     let mut response = uncached(web::respond(StatusCode::SEE_OTHER, Body::empty()));
-    for (name, value) in [(LOCATION, next.encoded()), (SET_COOKIE, cookie)] {
+    for (name, value) in [(LOCATION, next), (SET_COOKIE, cookie)] {
         if let Ok(value) = HeaderValue::try_from(value) {
             response.headers_mut().insert(name, value);
         }
     }
-    Knock::Admitted(Box::new(response))
+    response
 }
 
 /// Keeps caches from showing a page to visitors on the other side of the gate.

@@ -2,26 +2,30 @@
 
 use agora_api_base::{response::problem::ApiResult, state::ApiState};
 use agora_domain::{
-    content::{HomeSection, PictureLayout, SectionKind},
+    content::{HomeSection, SectionKind},
     id::PrefixedId,
     markdown::to_html,
 };
-use maud::{Markup, PreEscaped, html};
+use maud::Markup;
+use minijinja::{Value, context};
 
 use crate::{
     finding,
-    layout::{PageHead, ShopFrame},
+    layout::{PageHead, ShopFrame, category_links},
     list_choice::ListChoice,
     lists,
     look::text_in,
     menus::ShownLink,
     rows::{CategoryLink, ProductId, StoreRows, TILES_MAX},
-    tiles::{TilePage, blank_picture, picture_path, shelf},
+    themes::values::{part, picture},
+    tiles::{TilePage, blank_picture, shelf},
     visit::Visit,
 };
 
 /// Number of products whose pictures stand in for that of a section.
 const STAND_INS: usize = 3;
+/// Number of products that the own sections of a theme can show.
+const OWN_SECTION_TILES: usize = 12;
 
 pub fn page(
     api: &ApiState,
@@ -31,27 +35,55 @@ pub fn page(
     after: Option<ProductId>,
 ) -> ApiResult<(PageHead, Markup)> {
     let look = shop.own.content();
-    let sections = look.map(|look| look.sections.as_slice()).filter(|all| !all.is_empty() && after.is_none());
-    let tiles = match after {
-        _ if sections.is_some() => TilePage::default(),
+    let sections = look.filter(|_| after.is_none()).map(|look| look.sections.as_slice()).unwrap_or_default();
+    let page = match after {
+        _ if !sections.is_empty() => TilePage::default(),
         None => TilePage::of_newest(rows.newest(None, None, TILES_MAX)?, None),
         Some(_) => finding::newest(api, rows, None, ListChoice::PLAIN.search(visit, after))?,
     };
-    let (mut head, mut main) = lists::home(visit, shop, &tiles);
-    if let Some(description) = look.and_then(|look| text_in(look.description.as_ref(), visit.language)) {
-        description.clone_into(&mut head.description);
+    let categories = category_links(visit, &shop.categories, None);
+
+    let mut parts = if after.is_none() { own_sections(visit, shop, rows, &categories)? } else { Vec::new() };
+    for (row, section) in sections.iter().enumerate() {
+        parts.push((row, SectionView { visit, shop, rows, section, is_first: row == 0 }.markup()?));
     }
-    if let Some(sections) = sections {
-        let mut parts = Vec::new();
-        for (row, section) in sections.iter().enumerate() {
-            parts.push(SectionView { visit, shop, rows, section, is_first: row == 0 }.markup()?);
-        }
-        main = html! {
-            @if sections[0].kind != SectionKind::Picture { h1.unseen { (shop.name) } }
-            div.home { @for part in &parts { (part) } }
-        };
-    }
-    Ok((head, main))
+    parts.sort_by_key(|(position, _)| *position);
+
+    let tiles = shelf(visit, shop, &page.tiles);
+    let with_picture = tiles.iter().zip(&page.tiles).filter(|(_, tile)| tile.picture.is_some());
+    let featured = Value::from_iter(with_picture.map(|(value, _)| value).take(STAND_INS));
+    let variables = context! {
+        list => sections.is_empty().then(|| lists::list(visit, &page, "/", &ListChoice::PLAIN)),
+        sections => Value::from_safe_string(parts.into_iter().map(|(_, markup)| markup.0).collect()),
+        has_heading => sections.first().is_some_and(|section| section.kind == SectionKind::Picture),
+        tiles,
+        featured,
+        categories,
+    };
+
+    let description = match look.and_then(|look| text_in(look.description.as_ref(), visit.language)) {
+        Some(own) => own.to_owned(),
+        None => visit.fill("{shop}: all products with prices and stock.", &[("shop", &shop.name)]),
+    };
+    let title = page.is_continued.then(|| visit.say("All products").to_owned());
+    let head = PageHead { title, parameters: lists::after(visit), ..PageHead::new("/", description) };
+    Ok((head, shop.render(visit, "home.html", variables)))
+}
+
+/// Returns the sections of the theme, after their positions.
+fn own_sections(
+    visit: &Visit,
+    shop: &ShopFrame,
+    rows: &StoreRows,
+    categories: &Value,
+) -> ApiResult<Vec<(usize, Markup)>> {
+    let Some(theme) = visit.theme.own().filter(|theme| !theme.sections.is_empty()) else { return Ok(Vec::new()) };
+    let tiles = Value::from(shelf(visit, shop, &rows.newest(None, None, OWN_SECTION_TILES)?.0));
+    let made = theme.sections.iter().map(|(position, template, settings)| {
+        let section = context! { settings };
+        (*position, shop.render(visit, template, context! { section, tiles => &tiles, categories }))
+    });
+    Ok(made.collect())
 }
 
 struct SectionView<'a> {
@@ -69,82 +101,38 @@ impl SectionView<'_> {
             SectionKind::Categories => self.categories(),
             SectionKind::Products => self.products(),
             SectionKind::Text => {
-                let button = self.button(None)?;
-                Ok(html! {
-                    section.statement {
-                        @if let Some(heading) = self.heading() { h2 dir="auto" { (heading) } }
-                        (self.text()) (button)
-                    }
-                })
+                let section = self.value("", None)?;
+                Ok(self.shop.render(self.visit, "sections/text.html", context! { section }))
             }
         }
     }
 
-    fn heading(&self) -> Option<&str> {
-        text_in(self.section.heading.as_ref(), self.visit.language)
-    }
-
-    fn text(&self) -> Markup {
-        let text = text_in(self.section.text.as_ref(), self.visit.language);
-        html! { @if let Some(text) = text { div.prose dir="auto" { (PreEscaped(to_html(text))) } } }
-    }
-
-    /// Returns the merchant's button or, if there is none, one to the products at the path `list`.
-    fn button(&self, list: Option<String>) -> ApiResult<Markup> {
-        let link = match &self.section.button {
+    /// Without the merchant's heading and button, it has the `usual` one and a link to the path `list`.
+    fn value(&self, usual: &str, list: Option<String>) -> ApiResult<Value> {
+        let Self { visit, section, is_first, .. } = *self;
+        let button = match &section.button {
             Some(entry) => ShownLink::of_entry(self.rows, entry)?,
-            None => list.map(|path| ShownLink::new(self.visit.say("See all products"), path)),
+            None => list.map(|path| ShownLink::new(visit.say("See all products"), path)),
         };
-        let is_main = matches!(self.section.kind, SectionKind::Picture | SectionKind::Text);
-        Ok(html! {
-            @if let Some(link) = &link {
-                a.btn data-size=[is_main.then_some("l")] data-kind=[is_main.then_some("main")] dir="auto"
-                    href=[link.href(self.visit)] { (link.label.in_language(self.visit.language)) }
-            }
+        Ok(context! {
+            heading => text_in(section.heading.as_ref(), visit.language).unwrap_or(usual),
+            text => text_in(section.text.as_ref(), visit.language).map(|text| Value::from_safe_string(to_html(text))),
+            button => button.map(|link| link.value(visit, None, None)),
+            layout => section.layout.as_str(),
+            is_first,
         })
     }
 
     fn picture(&self) -> ApiResult<Markup> {
-        let section = self.section;
-        let pictures: Vec<String> = if let Some(hash) = &section.picture {
-            vec![hash.clone()]
+        let pictures: Vec<Value> = if let Some(hash) = &self.section.picture {
+            vec![picture(hash, text_in(self.section.alt.as_ref(), self.visit.language).unwrap_or_default())]
         } else {
             let (tiles, _) = self.rows.newest(None, None, STAND_INS)?;
-            tiles.into_iter().filter_map(|tile| Some(tile.picture?.hash)).collect()
+            tiles.into_iter().filter_map(|tile| Some(picture(&tile.picture?.hash, ""))).collect()
         };
-        let alt = text_in(section.alt.as_ref().filter(|_| section.picture.is_some()), self.visit.language);
-        let heading = self.heading().unwrap_or(&self.shop.name);
-        let button = self.button(self.is_first.then(|| "/search".to_owned()))?;
-        let is_wide = pictures.len() == 1 && matches!(section.layout, PictureLayout::Cover | PictureLayout::Below);
-        Ok(html! {
-            section.feature data-layout=(section.layout.as_str()) data-pictures=(pictures.len()) {
-                div.feature-words {
-                    @if self.is_first { h1 dir="auto" { (heading) } } @else { h2 dir="auto" { (heading) } }
-                    (self.text()) (button)
-                }
-                @if !pictures.is_empty() {
-                    div.feature-pictures {
-                        @for hash in &pictures {
-                            @let large = picture_path(hash, 1_200);
-                            img src=(large) srcset={ (picture_path(hash, 480)) " 480w, " (large) " 1200w" }
-                                sizes=(if is_wide { "100vw" } else { "(max-width: 52rem) 70vw, 40vw" })
-                                width="1200" height="800" alt=(alt.unwrap_or_default())
-                                loading=[(!self.is_first).then_some("lazy")];
-                        }
-                    }
-                }
-            }
-        })
-    }
 
-    fn with_heading(&self, usual: &str, list: Option<String>, tiles: &Markup) -> ApiResult<Markup> {
-        let button = self.button(list)?;
-        Ok(html! {
-            section {
-                div.shelf-head { h2 dir="auto" { (self.heading().unwrap_or(usual)) } (button) }
-                (self.text()) (tiles)
-            }
-        })
+        let section = self.value(&self.shop.name, self.is_first.then(|| "/search".to_owned()))?;
+        Ok(self.shop.render(self.visit, "sections/picture.html", context! { section, pictures }))
     }
 
     fn products(&self) -> ApiResult<Markup> {
@@ -154,7 +142,7 @@ impl SectionView<'_> {
         let tiles = if section.product_ids.is_empty() {
             if let Some(id) = section.category_id {
                 let Some(category) = rows.category_path(id)?.and_then(|mut path| path.pop()) else {
-                    return Ok(html! {});
+                    return Ok(Markup::default());
                 };
                 list = category.path();
                 usual = category.name;
@@ -165,9 +153,12 @@ impl SectionView<'_> {
             rows.tiles(section.product_ids.iter().map(|id| id.uid()))?
         };
         if tiles.is_empty() {
-            return Ok(html! {});
+            return Ok(Markup::default());
         }
-        self.with_heading(&usual, Some(list), &shelf(visit, self.shop, &tiles))
+
+        let variables =
+            context! { section => self.value(&usual, Some(list))?, tiles => shelf(visit, self.shop, &tiles) };
+        Ok(self.shop.render(visit, "sections/products.html", variables))
     }
 
     fn categories(&self) -> ApiResult<Markup> {
@@ -180,24 +171,20 @@ impl SectionView<'_> {
             links.extend(self.shop.categories.iter().take(section.tile_count()).cloned());
         }
         if links.is_empty() {
-            return Ok(html! {});
+            return Ok(Markup::default());
         }
-        let pictures = links.iter().map(|link| self.category_picture(link)).collect::<ApiResult<Vec<_>>>()?;
-        let tiles = html! {
-            ul.category-tiles {
-                @for (link, picture) in links.iter().zip(&pictures) {
-                    li { a.tile href=(visit.link(&link.path(), &[])) {
-                        span.picture {
-                            @if let Some(hash) = picture {
-                                img src=(picture_path(hash, 480)) alt="" width="480" height="480" loading="lazy";
-                            } @else { (blank_picture(&link.name, link.id.uid())) }
-                        }
-                        b dir="auto" { (link.name) }
-                    } }
-                }
-            }
-        };
-        self.with_heading(visit.say("Categories"), None, &tiles)
+
+        let mut tiles = Vec::new();
+        for link in &links {
+            tiles.push(context! {
+                title => &link.name,
+                url => visit.link(&link.path(), &[]),
+                picture => self.category_picture(link)?.map(|hash| picture(&hash, "")),
+                blank => part(blank_picture(&link.name, link.id.uid())),
+            });
+        }
+        let section = self.value(visit.say("Categories"), None)?;
+        Ok(self.shop.render(visit, "sections/categories.html", context! { section, tiles }))
     }
 
     /// Returns the hash of the category's own picture, or else that of its newest product.

@@ -12,7 +12,7 @@ const COOKIE_AGE_S: u32 = 365 * 24 * 60 * 60;
 /// Maximum number of languages, and of cookies, that are read of a request.
 const ENTRIES_MAX: usize = 200;
 
-fn entries(headers: &HeaderMap, name: HeaderName, separator: u8) -> impl Iterator<Item = &str> {
+pub fn entries(headers: &HeaderMap, name: HeaderName, separator: u8) -> impl Iterator<Item = &str> {
     let entries =
         headers.get_all(name).into_iter().flat_map(move |line| line.as_bytes().split(move |byte| *byte == separator));
     entries.take(ENTRIES_MAX).filter_map(|entry| std::str::from_utf8(entry).ok()).map(str::trim)

@@ -1,12 +1,17 @@
 //! What all pages have in common: head, header with menu, search and cart, and footer.
 
+use std::sync::{Arc, OnceLock};
+
+use agora_actors::ShopRules;
 use agora_api_base::{response::problem::ApiResult, shared::settings::settings_in, state::ApiState};
 use agora_domain::{
     Currency,
     content::{Typeface, logo_path},
+    fields::{FieldOwner, FieldValues, ShownField},
     shop::ShopLanguage,
 };
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{Markup, PreEscaped, html};
+use minijinja::{Value as Variable, context, value::merge_maps};
 use serde_json::Value;
 
 use crate::{
@@ -14,11 +19,12 @@ use crate::{
     maintenance::MaintenanceNotice,
     own_frame::OwnFrame,
     rows::{CategoryId, CategoryLink, StoreRows},
+    scripts::css_address,
+    template_calls,
+    themes::values::{self, part},
     visit::Visit,
 };
 
-/// Number of categories in the menu. The home page shows all.
-pub const MENU_MAX: usize = 6;
 /// Maximum number of characters in the description of a page for search engines.
 const DESCRIPTION_CHARS_MAX: usize = 160;
 
@@ -34,6 +40,9 @@ pub struct ShopFrame {
     /// The visible categories at the top.
     pub categories: Vec<CategoryLink>,
     pub own: OwnFrame,
+    pub rules: Option<Arc<ShopRules>>,
+    /// The variables that all templates of the page have.
+    pub common: OnceLock<Variable>,
 }
 
 impl ShopFrame {
@@ -50,6 +59,8 @@ impl ShopFrame {
             maintenance: MaintenanceNotice::current(api),
             categories: Vec::new(),
             own: OwnFrame::default(),
+            rules: None,
+            common: OnceLock::new(),
         }
     }
 
@@ -63,8 +74,45 @@ impl ShopFrame {
             maintenance: MaintenanceNotice::current(&rows.api),
             categories: rows.categories_below(None)?,
             own: OwnFrame::read(rows)?,
+            rules: Some(Arc::clone(&rows.offers.rules)),
+            common: OnceLock::new(),
         })
     }
+
+    /// Fills a template of the visit's theme. `theme/variables.txt` must list all variables.
+    pub fn render(&self, visit: &Visit, template: &str, variables: Variable) -> Markup {
+        let common = self.common.get_or_init(|| {
+            let shop =
+                context! { name => &self.name, has_look => self.own.look.is_some(), takes_orders => self.takes_orders };
+            context! {
+                t => template_calls::translate(visit),
+                url => template_calls::url(visit),
+                icon => Variable::from_function(|name: Variable| part(icon(name.as_str().unwrap_or_default()))),
+                asset => template_calls::asset(visit),
+                shop,
+                language => visit.language.tag(),
+                settings => visit.theme.own().map(|own| own.settings.clone()),
+            }
+        });
+        PreEscaped(visit.theme.render(template, merge_maps([common.clone(), variables])))
+    }
+
+    /// Returns the own fields that buyers may see.
+    pub fn shown_fields(&self, visit: &Visit, on: FieldOwner, stored: &FieldValues) -> Vec<ShownField> {
+        let rules = self.rules.as_ref().filter(|_| !stored.is_empty());
+        rules.map(|rules| rules.fields.shown(on, stored, visit.language.tag())).unwrap_or_default()
+    }
+
+    /// Returns the public values by their keys. The default theme reads none.
+    pub fn fields(&self, visit: &Visit, on: FieldOwner, stored: &FieldValues) -> Option<Variable> {
+        let shown = visit.theme.own().map(|_| self.shown_fields(visit, on, stored))?;
+        Some(Variable::from_pairs(shown.iter().map(|one| (&one.key, values::field(one.kind, &one.value)))))
+    }
+}
+
+pub fn category_links(visit: &Visit, categories: &[CategoryLink], current: Option<CategoryId>) -> Variable {
+    let url = |category: &CategoryLink| Some(visit.link(&category.path(), &[]));
+    categories.iter().map(|one| values::link(&one.name, url(one), current == Some(one.id), Vec::new())).collect()
 }
 
 /// What search engines, browsers and other sites show of a page.
@@ -116,37 +164,57 @@ impl PageHead {
 
 /// Returns a complete page.
 pub fn page(visit: &Visit, shop: &ShopFrame, head: &PageHead, main: &Markup) -> String {
-    let look = shop.own.content();
-    let locale = visit.texts.facts.region(&visit.offered.country).map(|region| &region.locale);
-    let page = html! {
-        (DOCTYPE)
-        html lang=(visit.language.tag()) {
-            (meta(visit, shop, head))
-            body.store data-currency=[shop.currency] data-locale=[locale] data-texts={ "v=" (visit.languages.version) }
-                data-typeface=[look.map(|look| look.typeface.as_str())]
-                data-corners=[look.map(|look| look.corners.as_str())] data-tiles=[look.map(|look| look.tiles.as_str())]
-                data-header=[look.map(|look| look.header_layout.as_str())] {
-                a.skip href="#main" { (visit.say("Skip to content")) }
-                @if shop.is_behind_gate {
-                    p.gate-notice role="status" {
-                        (visit.say("This shop is not open to the public. Orders are real."))
-                    }
-                }
-                @if let Some(notice) = &shop.maintenance {
-                    (notice.markup(visit, shop.time_zone.as_deref(), shop.takes_orders))
-                }
-                @if let Some(link) = &shop.own.announcement {
-                    aside.announcement { (link.anchor(visit, false)) }
-                }
-                (header(visit, shop, head))
-                main #main.wrap tabindex="-1" data-news=(head.news)
-                    data-member-prices=[head.has_member_prices.then(|| assets::module_address("api"))] { (main) }
-                p #news.unseen role="status" {}
-                (shop.own.footer(visit, &shop.name))
-            }
+    let notices = html! {
+        @if shop.is_behind_gate {
+            p.gate-notice role="status" { (visit.say("This shop is not open to the public. Orders are real.")) }
+        }
+        @if let Some(notice) = &shop.maintenance {
+            (notice.markup(visit, shop.time_zone.as_deref(), shop.takes_orders))
         }
     };
-    page.into_string()
+    let main = html! {
+        @if visit.theme.is_preview {
+            p.gate-notice role="status" {
+                (visit.say("This is the preview of a theme. Orders are real.")) " "
+                a href="/?theme_preview=end" { (visit.say("End the preview")) }
+                @if let Some(fault) = visit.theme.fault.get() { br; code lang="en" { (fault.to_string()) } }
+            }
+        }
+        main #main.wrap tabindex="-1" data-news=(head.news)
+            data-member-prices=[head.has_member_prices.then(|| assets::module_address("api"))] { (main) }
+        p #news.unseen role="status" {}
+    };
+
+    let own = &shop.own;
+    let logo = own.look.as_ref().and_then(|look| look.logo.as_ref());
+    let path = head.is_listed.then_some(head.path.as_str());
+    let variables = context! {
+        head => part(meta(visit, shop, head)),
+        body_attributes => body_attributes(visit, shop),
+        notices => part(notices),
+        announcement => own.announcement.as_ref().map(|link| link.value(visit, None, None)),
+        logo => logo.map(|file| context! { url => logo_path(file), width => file.width, height => file.height }),
+        header_menu => Variable::from_iter(own.header_menu.iter().map(|link| link.value(visit, path, head.category))),
+        categories => category_links(visit, &shop.categories, head.category),
+        search_form => part(search_form(visit, head)),
+        language_menu => part(language_choice(visit)),
+        main => part(main),
+        footer => own.footer(visit),
+        small_print => part(own.small_print(visit)),
+    };
+    shop.render(visit, "layout.html", variables).into_string()
+}
+
+fn body_attributes(visit: &Visit, shop: &ShopFrame) -> Variable {
+    let look = shop.own.content();
+    let locale = visit.texts.facts.region(&visit.offered.country).map(|region| &region.locale);
+    let tag = html! {
+        body data-currency=[shop.currency] data-locale=[locale] data-texts={ "v=" (visit.languages.version) }
+            data-typeface=[look.map(|look| look.typeface.as_str())]
+            data-corners=[look.map(|look| look.corners.as_str())] data-tiles=[look.map(|look| look.tiles.as_str())]
+            data-header=[look.map(|look| look.header_layout.as_str())];
+    };
+    Variable::from_safe_string(tag.0.trim_start_matches("<body ").trim_end_matches('>').to_owned())
 }
 
 fn meta(visit: &Visit, shop: &ShopFrame, head: &PageHead) -> Markup {
@@ -165,102 +233,70 @@ fn meta(visit: &Visit, shop: &ShopFrame, head: &PageHead) -> Markup {
         |colours| [colours.background(), colours.night()].map(|page| colours.header().unwrap_or(page).to_string()),
     );
     html! {
-        head {
-            meta charset="utf-8";
-            meta name="viewport" content="width=device-width, initial-scale=1, viewport-fit=cover";
-            meta name="theme-color" content=(day) media="(prefers-color-scheme: light)";
-            meta name="theme-color" content=(night) media="(prefers-color-scheme: dark)";
-            title { (title) }
-            meta name="description" content=(description);
-            @if head.is_listed {
-                link rel="canonical" href=(canonical);
-                @if visit.offered.are_several() {
-                    @for version in visit.versions() {
-                        link rel="alternate" hreflang=(version.as_ref().map_or("x-default", ShopLanguage::tag))
-                            href=(visit.complete(&head.path, &parameters, version));
-                    }
+        meta charset="utf-8";
+        meta name="viewport" content="width=device-width, initial-scale=1, viewport-fit=cover";
+        meta name="theme-color" content=(day) media="(prefers-color-scheme: light)";
+        meta name="theme-color" content=(night) media="(prefers-color-scheme: dark)";
+        title { (title) }
+        meta name="description" content=(description);
+        @if head.is_listed {
+            link rel="canonical" href=(canonical);
+            @if visit.offered.are_several() {
+                @for version in visit.versions() {
+                    link rel="alternate" hreflang=(version.as_ref().map_or("x-default", ShopLanguage::tag))
+                        href=(visit.complete(&head.path, &parameters, version));
                 }
-            } @else {
-                meta name="robots" content="noindex";
             }
-            meta property="og:type" content=(kind);
-            meta property="og:site_name" content=(shop.name);
-            meta property="og:title" content=(head.title.as_ref().unwrap_or(&shop.name));
-            meta property="og:description" content=(description);
-            meta property="og:url" content=(canonical);
-            @if let Some(picture) = &picture {
-                meta property="og:image" content=(visit.complete(picture, &[], None));
-            }
-            @if let Some(file) = look.and_then(|look| look.icon.as_ref()) {
-                link rel="icon" href=(logo_path(file));
-                // Without transparency, which a home screen would fill with black.
-                link rel="apple-touch-icon" href={ "/media/" (file.hash) "/480" };
-            } @else {
-                link rel="icon" type="image/svg+xml" href=(assets::address("shop.svg"));
-            }
-            @if look.is_none_or(|look| matches!(look.content.typeface, Typeface::Figtree | Typeface::Rounded)) {
-                link rel="preload" href="/assets/vendor/figtree.woff2" as="font" type="font/woff2" crossorigin;
-            }
-            link rel="stylesheet" href=(assets::address("style/agora.css"));
-            link rel="stylesheet" href=(assets::address("shop.css"));
-            @if let Some(sheet) = head.style_sheet { link rel="stylesheet" href=(assets::address(sheet)); }
-            @if let Some(look) = look {
-                link rel="stylesheet" href=(assets::address("look.css"));
-                link rel="stylesheet" href=(look.theme);
-            }
-            script type="module" src=(assets::address("shop.js")) {}
-            @if let Some(loader) = &head.scripts { (loader) }
-            @if let Some(subject) = &head.subject {
-                script type="application/ld+json" { (PreEscaped(json_in_html(subject))) }
-            }
+        } @else {
+            meta name="robots" content="noindex";
+        }
+        meta property="og:type" content=(kind);
+        meta property="og:site_name" content=(shop.name);
+        meta property="og:title" content=(head.title.as_ref().unwrap_or(&shop.name));
+        meta property="og:description" content=(description);
+        meta property="og:url" content=(canonical);
+        @if let Some(picture) = &picture {
+            meta property="og:image" content=(visit.complete(picture, &[], None));
+        }
+        @if let Some(file) = look.and_then(|look| look.icon.as_ref()) {
+            link rel="icon" href=(logo_path(file));
+            // Without transparency, which a home screen would fill with black.
+            link rel="apple-touch-icon" href={ "/media/" (file.hash) "/480" };
+        } @else {
+            link rel="icon" type="image/svg+xml" href=(assets::address("shop.svg"));
+        }
+        @if look.is_none_or(|look| matches!(look.content.typeface, Typeface::Figtree | Typeface::Rounded)) {
+            link rel="preload" href="/assets/vendor/figtree.woff2" as="font" type="font/woff2" crossorigin;
+        }
+        link rel="stylesheet" href=(assets::address("style/agora.css"));
+        link rel="stylesheet" href=(assets::address("shop.css"));
+        @if let Some(sheet) = head.style_sheet { link rel="stylesheet" href=(assets::address(sheet)); }
+        @if let Some(look) = look {
+            link rel="stylesheet" href=(assets::address("look.css"));
+            link rel="stylesheet" href=(look.theme);
+        }
+        @if let Some(sheet) = visit.theme.asset("theme.css") { link rel="stylesheet" href=(sheet); }
+        script type="module" src=(assets::address("shop.js")) {}
+        @if let Some(script) = visit.theme.asset("theme.js").filter(|_| head.style_sheet.is_none()) {
+            script type="module" src=(script) {}
+        }
+        @if let Some(sheet) = shop.rules.as_deref().and_then(css_address) { link rel="stylesheet" href=(sheet); }
+        @if let Some(loader) = &head.scripts { (loader) }
+        @if let Some(subject) = &head.subject {
+            script type="application/ld+json" { (PreEscaped(json_in_html(subject))) }
         }
     }
 }
 
-fn header(visit: &Visit, shop: &ShopFrame, head: &PageHead) -> Markup {
+fn search_form(visit: &Visit, head: &PageHead) -> Markup {
+    let search = visit.say("Search");
     html! {
-        header.store-head {
-            div.wrap {
-                a.name href=(visit.link("/", &[])) {
-                    @if let Some(file) = shop.own.look.as_ref().and_then(|look| look.logo.as_ref()) {
-                        img src=(logo_path(file)) alt=(shop.name) width=(file.width) height=(file.height);
-                    } @else {
-                        @if shop.own.look.is_none() { (icon("shopping-bag")) }
-                        span dir="auto" { (shop.name) }
-                    }
-                }
-                @if shop.own.header_menu.is_empty() {
-                    nav aria-label=(visit.say("Categories")) {
-                        @for category in shop.categories.iter().take(MENU_MAX) {
-                            a href=(visit.link(&category.path(), &[])) dir="auto"
-                                aria-current=[(head.category == Some(category.id)).then_some("page")] { (category.name) }
-                        }
-                    }
-                } @else {
-                    (shop.own.menu(visit, head.is_listed.then_some(head.path.as_str()), head.category))
-                }
-                form role="search" action="/search" {
-                    @if let Some(language) = visit.given_language() {
-                        input type="hidden" name="lang" value=(language);
-                    }
-                    div.joined {
-                        (icon("search"))
-                        @let search = visit.say("Search");
-                        input.input type="search" name="q" value=(head.search_text) maxlength="200" dir="auto"
-                            autocomplete="off" aria-label=(search) placeholder=(search);
-                    }
-                }
-                (language_choice(visit))
-                @if shop.takes_orders {
-                    a.tool href=(visit.link("/account", &[])) aria-label=(visit.say("Account")) {
-                        (icon("user"))
-                    }
-                    a.tool href=(visit.link("/cart", &[])) {
-                        (icon("shopping-cart"))
-                        span.unseen { (visit.say("Cart")) }
-                        span #units.count {}
-                    }
-                }
+        form role="search" action="/search" {
+            @if let Some(language) = visit.given_language() { input type="hidden" name="lang" value=(language); }
+            div.joined {
+                (icon("search"))
+                input.input type="search" name="q" value=(head.search_text) maxlength="200" dir="auto"
+                    autocomplete="off" aria-label=(search) placeholder=(search);
             }
         }
     }

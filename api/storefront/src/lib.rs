@@ -17,6 +17,7 @@
 //! | [`lists`] with [`list_choice`] and [`filters`], [`product`] with [`terms`], [`buying`], [`sitemap`], [`status`] | the pages |
 //! | [`mod@page`], [`own_words`] | the merchant's pages, and the merchant's replacements for texts |
 //! | [`look`] with [`theme`], [`own_frame`] with [`menus`] and [`price_note`], [`home`], [`preview`], [`look_json`] | the merchant's look |
+//! | [`themes`] with [`template_calls`] | the templates of the pages |
 //! | [`json`] | the same catalogue for other front ends, at `/api/v2/storefront` |
 //! | [`gate`], [`checklist`] | a shop that is not open, and what it needs before it opens |
 //! | [`root_files`] | the files that verify the domain |
@@ -57,8 +58,10 @@ mod scripts;
 mod shop_words;
 mod sitemap;
 mod status;
+mod template_calls;
 mod terms;
 mod theme;
+mod themes;
 mod tiles;
 mod translated_text;
 mod visit;
@@ -119,17 +122,23 @@ pub const SUBJECT: Subject = Subject {
         [
             (json::SUBJECT.endpoints)(),
             preview::endpoints(make_requested),
+            themes::routes::endpoints(make_requested),
             root_files::endpoints(),
             scripts::routes::endpoints(),
             hosts::endpoints(),
         ]
         .concat()
     },
+    write_metrics: themes::serving::write_metrics,
     ..json::SUBJECT
 };
 
-static KINDS: &[DocumentRules] =
-    &[DocumentRules::of::<shop_words::ShopWords>(), DocumentRules::of::<root_files::kind::RootFiles>()];
+static KINDS: &[DocumentRules] = &[
+    DocumentRules::of::<shop_words::ShopWords>(),
+    DocumentRules::of::<themes::kind::Theme>(),
+    DocumentRules::of::<themes::kind::LiveTheme>(),
+    DocumentRules::of::<root_files::kind::RootFiles>(),
+];
 
 /// Number of products that are shown below another one.
 const RELATED_MAX: usize = 4;
@@ -286,11 +295,19 @@ async fn answer(api: &ApiState, kind: StorePage, request: Request) -> Response {
         return refusal;
     }
     // The console's preview of a look needs the built-in files.
-    let is_built_in_file = kind == StorePage::Asset && !accepts_page(&request);
+    let is_built_in_file = kind == StorePage::Asset
+        && !accepts_page(&request)
+        && !request.uri().path().starts_with(themes::compiled::ASSETS_BASE);
     if !is_built_in_file && let Some(moved) = to_storefront(api, &request) {
         return moved;
     }
     if kind == StorePage::Asset {
+        if request.uri().path().starts_with(themes::compiled::ASSETS_BASE) {
+            let (parts, _) = request.into_parts();
+            let network = api.limits.client_network(&parts.headers, &parts.extensions);
+            let path = parts.uri.path().to_owned();
+            return Box::pin(themes::serving::asset(api.clone(), path, parts.headers, network)).await;
+        }
         let file = text_files::serve(api, &request)
             .or_else(|| scripts::serve(api, &request))
             .unwrap_or_else(|| assets::serve(&request));
@@ -333,6 +350,9 @@ async fn answer(api: &ApiState, kind: StorePage, request: Request) -> Response {
     if let Some(file) = root_files::serve(api, &visit).await.transpose() {
         return file.map_or_else(|problem| failed(api, &visit, &problem), cached);
     }
+    if let Some(redirect) = themes::serving::switch_preview(api, &visit) {
+        return redirect;
+    }
     let is_wrong = match gate::knock(api, &visit, form, network).await {
         Ok(Knock::Admitted(response)) => return *response,
         Ok(knock) => matches!(knock, Knock::WrongPassword),
@@ -359,7 +379,10 @@ async fn answer(api: &ApiState, kind: StorePage, request: Request) -> Response {
     let made = turn.run(move || {
         let response = StoreRows::new(&shared, rows, customer)
             .and_then(|rows| rows.in_language(visit.language))
-            .and_then(|rows| make_or_gate(&shared, kind, &name, &visit, &rows, is_wrong));
+            .and_then(|rows| {
+                let make = |visit: &Visit| make_or_gate(&shared, kind, &name, visit, &rows, is_wrong);
+                themes::serving::with_theme(&mut visit, &rows, &make)
+            });
         response.unwrap_or_else(|problem| failed(&shared, &visit, &problem))
     });
     made.await.unwrap_or_else(|problem| {
@@ -390,6 +413,7 @@ fn make_or_gate(
     }
     // Buyers keep their orders, accounts and rights, but these pages must not show the catalogue.
     own_words::load(api, visit, Some(rows))?;
+    let shop = gate::frame(rows)?;
     let shown = match kind {
         StorePage::Buying(
             which @ (BuyingPage::Order | BuyingPage::Account | BuyingPage::Agent | BuyingPage::Withdrawal),
@@ -402,7 +426,7 @@ fn make_or_gate(
             Some((_, legal)) if legal.slug != name => {
                 return Ok(gate::uncached(moved(&visit.link(&legal.path(), &[]))));
             }
-            Some(_) => page::written_page(api, visit, rows, name)?,
+            Some(_) => page::written_page(api, visit, &shop, rows, name)?,
             None => None,
         },
         _ => None,
@@ -412,7 +436,7 @@ fn make_or_gate(
     // By this mark, the style sheet hides the search and the other ways to what is closed.
     let main = maud::html! { (main) span #closed hidden {} };
     let status = if is_found { StatusCode::OK } else { StatusCode::FORBIDDEN };
-    Ok(gate::uncached(respond(visit, status, layout::page(visit, &gate::frame(rows)?, &head, &main))))
+    Ok(gate::uncached(respond(visit, status, layout::page(visit, &shop, &head, &main))))
 }
 
 /// Returns the customer whose token a request has. Other credentials are ignored, because they may be
@@ -444,7 +468,7 @@ fn make(api: &ApiState, kind: StorePage, name: &str, visit: &Visit, rows: &Store
         StorePage::Product => product(visit, &shop, rows, name)?,
         StorePage::Search => search(api, visit, &shop, rows, after)?,
         StorePage::Buying(which) => page(buying::page(visit, which, rows)?),
-        StorePage::Written => match page::written_page(api, visit, rows, name)? {
+        StorePage::Written => match page::written_page(api, visit, &shop, rows, name)? {
             Some(written) => page(written),
             None => missing(visit, &shop, rows, name)?,
         },

@@ -6,10 +6,11 @@ use agora_domain::{
     content::{LinkTarget, LookText, MenuEntry, Page},
     id::PrefixedId,
 };
-use maud::{Markup, html};
+use minijinja::Value;
 
 use crate::{
     rows::{CategoryId, StoreRows},
+    themes::values,
     visit::Visit,
 };
 
@@ -77,14 +78,11 @@ impl ShownLink {
         self.address.as_deref().map(|to| if is_plain_path(to) { visit.link(to, &[]) } else { to.to_owned() })
     }
 
-    pub fn anchor(&self, visit: &Visit, is_current: bool) -> Markup {
-        let label = self.label.in_language(visit.language);
-        html! {
-            @if let Some(href) = self.href(visit) {
-                a href=(href) dir="auto" aria-current=[is_current.then_some("page")] { (label) }
-            } @else {
-                span dir="auto" { (label) }
-            }
-        }
+    /// Returns the link for a template. `path` and `category` are those of the page.
+    pub fn value(&self, visit: &Visit, path: Option<&str>, category: Option<CategoryId>) -> Value {
+        let is_current =
+            (path.is_some() && self.address.as_deref() == path) || (category.is_some() && self.category == category);
+        let children = self.children.iter().map(|child| child.value(visit, path, category)).collect();
+        values::link(self.label.in_language(visit.language), self.href(visit), is_current, children)
     }
 }

@@ -7,13 +7,15 @@ use agora_domain::{
     content::{LegalRole, LookContact, Page, ShopLook},
     markdown::to_html,
 };
-use maud::{Markup, PreEscaped, html};
+use maud::{Markup, html};
+use minijinja::{Value, context};
 
 use crate::{
     look::{ShownLook, text_in},
     menus::ShownLink,
     price_note::PriceNote,
-    rows::{CategoryId, StoreRows},
+    rows::StoreRows,
+    themes::values::part,
     visit::{Visit, encoded},
 };
 
@@ -69,77 +71,21 @@ impl OwnFrame {
         self.look.as_deref().map(|look| &look.content)
     }
 
-    /// `path` and `category` are those of the page.
-    pub fn menu(&self, visit: &Visit, path: Option<&str>, category: Option<CategoryId>) -> Markup {
-        let is_current = |link: &ShownLink| {
-            (path.is_some() && link.address.as_deref() == path) || (category.is_some() && link.category == category)
+    pub fn footer(&self, visit: &Visit) -> Option<Value> {
+        let look = self.content()?;
+        let links = |are_columns: bool| {
+            let chosen = self.footer_menu.iter().filter(|link| link.children.is_empty() != are_columns);
+            Value::from_iter(chosen.map(|link| link.value(visit, None, None)))
         };
-        html! {
-            nav.own-menu aria-label=(visit.say("Menu")) {
-                @for link in &self.header_menu {
-                    @if link.children.is_empty() { (link.anchor(visit, is_current(link))) } @else {
-                        details name="menu" {
-                            summary dir="auto" data-current[is_current(link) || link.children.iter().any(is_current)] {
-                                (link.label.in_language(visit.language))
-                            }
-                            div { ul.wrap {
-                                @if link.address.is_some() { li.parent { (link.anchor(visit, false)) } }
-                                @for child in &link.children { li { (child.anchor(visit, is_current(child))) } }
-                            } }
-                        }
-                    }
-                }
-            }
-        }
+        Some(context! {
+            text => text_in(look.footer_text.as_ref(), visit.language).map(|text| Value::from_safe_string(to_html(text))),
+            links => links(false),
+            columns => links(true),
+            contact => part(contact_columns(visit, &look.contact)),
+        })
     }
 
-    pub fn footer(&self, visit: &Visit, name: &str) -> Markup {
-        let all_products = visit.say("All products");
-        let Some(look) = self.content() else {
-            return html! {
-                footer.wrap.foot {
-                    p dir="auto" { b { (name) } }
-                    (self.small_print(visit))
-                    p.end { a href=(visit.link("/", &[])) { (all_products) } }
-                }
-            };
-        };
-        html! {
-            footer.store-foot {
-                div.wrap.foot-columns {
-                    div.foot-about {
-                        p.foot-name dir="auto" { (name) }
-                        @if let Some(text) = text_in(look.footer_text.as_ref(), visit.language) {
-                            div.prose dir="auto" { (PreEscaped(to_html(text))) }
-                        }
-                    }
-                    @if self.footer_menu.is_empty() || self.footer_menu.iter().any(|link| link.children.is_empty()) {
-                        div {
-                            h2 { (visit.say("Shop")) }
-                            ul {
-                                @if self.footer_menu.is_empty() {
-                                    li { a href=(visit.link("/search", &[])) { (all_products) } }
-                                }
-                                @for link in self.footer_menu.iter().filter(|link| link.children.is_empty()) {
-                                    li { (link.anchor(visit, false)) }
-                                }
-                            }
-                        }
-                    }
-                    @for column in self.footer_menu.iter().filter(|link| !link.children.is_empty()) {
-                        div {
-                            h2 { (column.anchor(visit, false)) }
-                            ul { @for link in &column.children { li { (link.anchor(visit, false)) } } }
-                        }
-                    }
-                    (contact_columns(visit, &look.contact))
-                }
-                div.wrap.foot-end { (self.small_print(visit)) }
-            }
-        }
-    }
-
-    fn small_print(&self, visit: &Visit) -> Markup {
+    pub fn small_print(&self, visit: &Visit) -> Markup {
         let registrations = self.content().map(ShopLook::registrations).unwrap_or_default();
         html! {
             @if self.has_withdrawal {
@@ -147,7 +93,9 @@ impl OwnFrame {
             }
             @if !self.legal_links.is_empty() || !registrations.is_empty() {
                 ul.legal-links {
-                    @for link in &self.legal_links { li { (link.anchor(visit, false)) } }
+                    @for link in &self.legal_links {
+                        li { a href=[link.href(visit)] dir="auto" { (link.label.in_language(visit.language)) } }
+                    }
                     @for (number, address) in &registrations {
                         li { a href=(address) lang="zh-CN" target="_blank" rel="noreferrer" { (number) } }
                     }

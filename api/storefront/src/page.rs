@@ -5,13 +5,14 @@ use agora_domain::{
     Uid,
     content::{ConsentMode, LegalRole, Page, PageLink},
 };
-use maud::{Markup, PreEscaped, html};
+use maud::{Markup, html};
+use minijinja::context;
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Value, json};
 
 use crate::{
-    layout::PageHead,
+    layout::{PageHead, ShopFrame},
     memory::{MemoryKey, PartVersion, remembered},
     rows::StoreRows,
     visit::Visit,
@@ -24,6 +25,7 @@ const SUMMARY_CHARS_MAX: usize = 1_000;
 pub fn written_page(
     api: &ApiState,
     visit: &Visit,
+    shop: &ShopFrame,
     rows: &StoreRows,
     slug: &str,
 ) -> ApiResult<Option<(PageHead, Markup)>> {
@@ -33,11 +35,13 @@ pub fn written_page(
     let written = remembered(api, (MemoryKey::Written(document.id), Some(visit.language)), Some(version), || {
         let page: Page = document.read()?;
         let written = page.is_published().then(|| rendered(visit, &page));
-        let bytes = written.as_ref().map_or(0, |one| one.main.0.len());
+        let bytes = written.as_ref().map_or(0, |one| one.bytes);
         Ok((written, bytes))
     })?;
-    let Some(WrittenPage { slug: present, path, title, description, main }) = written else { return Ok(None) };
-    Ok((present == slug).then(|| (PageHead { title: Some(title), ..PageHead::new(path, description) }, main)))
+    Ok(written.filter(|page| page.slug == slug).map(|WrittenPage { path, title, description, variables, .. }| {
+        let head = PageHead { title: Some(title), ..PageHead::new(path, description) };
+        (head, shop.render(visit, "page.html", variables))
+    }))
 }
 
 #[derive(Clone)]
@@ -46,7 +50,8 @@ struct WrittenPage {
     path: String,
     title: String,
     description: String,
-    main: Markup,
+    variables: minijinja::Value,
+    bytes: usize,
 }
 
 fn rendered(visit: &Visit, page: &Page) -> WrittenPage {
@@ -55,15 +60,18 @@ fn rendered(visit: &Visit, page: &Page) -> WrittenPage {
         "" => page.render(&body.chars().take(SUMMARY_CHARS_MAX).collect::<String>(), "").plain,
         own => own.to_owned(),
     };
-    let main = html! {
-        article.written {
-            h1.big dir="auto" { (title) }
-            div.prose dir="auto" lang=(language.tag()) data-plain[page.body_format.is_some_and(|format| format.is_plain())] {
-                (PreEscaped(page.render(body, "").html))
-            }
-        }
+
+    let html = page.render(body, "").html;
+    let bytes = html.len();
+    let shown = context! {
+        slug => &page.slug,
+        title,
+        body => minijinja::Value::from_safe_string(html),
+        language => language.tag(),
+        is_plain => page.body_format.is_some_and(|format| format.is_plain()),
     };
-    WrittenPage { slug: page.slug.clone(), path: page.path(), title: title.to_owned(), description, main }
+    let variables = context! { page => shown };
+    WrittenPage { slug: page.slug.clone(), path: page.path(), title: title.to_owned(), description, variables, bytes }
 }
 
 #[derive(Serialize, JsonSchema)]

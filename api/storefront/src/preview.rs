@@ -36,7 +36,7 @@ use crate::{look::ShownLook, menus::ShownLink, rows::StoreRows, visit::Visit};
 const PAGE_BYTES_MAX: usize = 8 * 1_024 * 1_024;
 
 /// Makes the page that a visit requests.
-type MakePage = fn(&ApiState, &Visit, &StoreRows) -> ApiResult<Response>;
+pub type MakePage = fn(&ApiState, &Visit, &StoreRows) -> ApiResult<Response>;
 
 pub fn endpoints(make: MakePage) -> Vec<Endpoint> {
     let path = |name: &str| (name == "path").then(|| like("/?lang=en", "The page of the shop to show. Default: `/`."));

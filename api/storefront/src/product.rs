@@ -5,16 +5,21 @@
 
 use agora_actors::ShopRules;
 use agora_api_base::response::price::price_text;
-use agora_domain::id::PrefixedId;
-use maud::{Markup, PreEscaped, html};
+use agora_domain::{
+    fields::{FieldOwner, FieldType, FieldValues},
+    id::PrefixedId,
+};
+use maud::{Markup, html};
+use minijinja::{Value as Variable, context};
 use serde_json::{Value, json};
 
 use crate::{
     buying::{add_to_cart, tell_me},
-    layout::{PageHead, ShopFrame, icon},
+    layout::{PageHead, ShopFrame, category_links},
     product_facts::{comparisons, safety},
     rows::{CategoryLink, ProductTile, ShownAvailability, ShownProduct, ShownVariant, product_path},
     terms::{facts, price_note, regular_price},
+    themes::values::{field, part, picture},
     tiles::{blank_picture, is_scarce, picture_path, shelf, stock_text},
     visit::Visit,
 };
@@ -55,54 +60,37 @@ pub fn product_page(visit: &Visit, shop: &ShopFrame, view: &ProductPageContent<'
     };
     let path = product_path(&content.slug);
     let text = content.rendered_description("");
-    let main = html! {
-        nav.crumbs.small aria-label=(visit.say("Breadcrumbs")) {
-            a href=(visit.link("/", &[])) { (visit.say("Shop")) }
-            @for category in categories {
-                (icon("chevron-right"))
-                a href=(visit.link(&category.path(), &[])) dir="auto" { (category.name) }
-            }
-        }
-        div.one {
-            (gallery(visit, product, chosen, &path))
-            div.buy {
-                h1 dir="auto" { (content.title) }
-                @if let Some(variant) = chosen {
-                    p.price {
-                        (price) (regular_price(visit, shop, &variant.offer))
-                        (comparisons(visit, shop, variant.price, &variant.offer, variant.basis))
-                        (price_note(visit, shop, variant))
-                    }
-                }
-                (options(visit, product, chosen, &path))
-                @if let Some(variant) = orderable { (add_to_cart(visit, variant, rules, asks_fields)) }
-                p.stock data-tone=[chosen.filter(|one| is_scarce(one.available_units)).map(|_| "warn")] {
-                    (icon("package")) (stock)
-                }
-                @if let Some(variant) = orderable { (facts(visit, shop, content, variant, rules)) }
-                @if let Some(variant) = sold_out.filter(|_| announces_stock) { (tell_me(variant)) }
-                @if !content.description_format.is_plain() && !text.html.is_empty() {
-                    div.description.prose dir="auto" { (PreEscaped(&text.html)) }
-                } @else if !content.description.is_empty() {
-                    div.description dir="auto" { (content.description) }
-                }
-                @if !content.attributes.is_empty() {
-                    dl.properties {
-                        @for (name, value) in &content.attributes {
-                            div { dt dir="auto" { (name) } dd dir="auto" { (value) } }
-                        }
-                    }
-                }
-                (safety(visit, product))
-            }
-        }
-        @if !related.is_empty() {
-            section {
-                div.shelf-head { h2 { (visit.say("More like this")) } }
-                (shelf(visit, shop, related))
-            }
-        }
+    let is_plain = content.description_format.is_plain() || text.html.is_empty();
+    let stored = content.variants.iter().find(|one| chosen.is_some_and(|chosen| chosen.sku_id == one.sku_id));
+    let of_variant = stored.map(|variant| variant.fields.clone()).unwrap_or_default();
+
+    let (chosen_picture, slides) = gallery(visit, product, chosen, &path);
+    let shown = context! {
+        title => &content.title,
+        picture => chosen_picture,
+        slides,
+        options => chosen.map(|variant| options(visit, product, variant, &path)).unwrap_or_default(),
+        description => if is_plain { Variable::from(&content.description) } else { Variable::from_safe_string(text.html) },
+        is_plain,
+        properties => properties(visit, shop, product, &of_variant),
+        blank => part(blank_picture(&content.title, product.id.uid())),
+        id => product.id.to_string(),
+        slug => &content.slug,
+        fields => shop.fields(visit, FieldOwner::Product, &content.fields),
     };
+    let variables = context! {
+        product => shown,
+        variant => chosen.map(|variant| variant_value(visit, shop, variant, &of_variant)),
+        breadcrumbs => category_links(visit, categories, None),
+        tiles => shelf(visit, shop, related),
+        stock => &stock,
+        add_to_cart => orderable.map(|variant| part(add_to_cart(visit, variant, rules, asks_fields))),
+        terms => orderable.map(|variant| part(facts(visit, shop, content, variant, rules))),
+        tell_me => sold_out.filter(|_| announces_stock).map(|variant| part(tell_me(variant))),
+        safety => part(safety(visit, product)),
+    };
+    let main = shop.render(visit, "product.html", variables);
+
     let description = if text.plain.is_empty() { &content.title } else { &text.plain };
     let head = PageHead {
         title: Some(content.title.clone()),
@@ -116,8 +104,42 @@ pub fn product_page(visit: &Visit, shop: &ShopFrame, view: &ProductPageContent<'
     (head, main)
 }
 
+fn variant_value(visit: &Visit, shop: &ShopFrame, variant: &ShownVariant, fields: &FieldValues) -> Variable {
+    let price = html! {
+        p.price {
+            (price_text(variant.price, shop.currency, visit.formats)) (regular_price(visit, shop, &variant.offer))
+            (comparisons(visit, shop, variant.price, &variant.offer, variant.basis))
+            (price_note(visit, shop, variant))
+        }
+    };
+    context! {
+        price => part(price),
+        is_scarce => is_scarce(variant.available_units),
+        is_available => variant.available_units > 0,
+        sku_id => variant.sku_id.to_string(),
+        fields => shop.fields(visit, FieldOwner::Variant, fields),
+    }
+}
+
+/// Returns the attributes, then the public fields of the product and of the chosen variant.
+fn properties(visit: &Visit, shop: &ShopFrame, product: &ShownProduct, of_variant: &FieldValues) -> Variable {
+    let mut fields = shop.shown_fields(visit, FieldOwner::Product, &product.content.fields);
+    fields.extend(shop.shown_fields(visit, FieldOwner::Variant, of_variant));
+
+    let attributes = product.content.attributes.iter().map(|(name, value)| (name, value, None::<Variable>));
+    let fields = fields
+        .iter()
+        .map(|one| (&one.label, &one.text, (one.kind == FieldType::Picture).then(|| field(one.kind, &one.value))));
+    attributes.chain(fields).map(|(name, value, picture)| context! { name, value, picture }).collect()
+}
+
 /// The chosen picture, and small ones to choose another.
-fn gallery(visit: &Visit, product: &ShownProduct, variant: Option<&ShownVariant>, path: &str) -> Markup {
+fn gallery(
+    visit: &Visit,
+    product: &ShownProduct,
+    variant: Option<&ShownVariant>,
+    path: &str,
+) -> (Option<Variable>, Variable) {
     let media = &product.content.media;
     let named = visit.parameter("picture").and_then(|number| number.parse::<usize>().ok());
     let named = named.and_then(|number| number.checked_sub(1)).filter(|at| *at < media.len());
@@ -125,64 +147,30 @@ fn gallery(visit: &Visit, product: &ShownProduct, variant: Option<&ShownVariant>
         variant.and_then(|variant| media.iter().position(|one| Some(&one.hash) == variant.picture.as_ref()));
     let shown = named.or(of_variant).unwrap_or(0);
     let sku = variant.map(|variant| variant.sku_id.to_string()).unwrap_or_default();
-    html! {
-        div.gallery {
-            @match media.get(shown) {
-                Some(picture) => {
-                    @let [small, large] = [480, 1_200].map(|width| picture_path(&picture.hash, width));
-                    img src=(large) width="1200" height="1200" fetchpriority="high"
-                        srcset={ (small) " 480w, " (large) " 1200w" }
-                        sizes="(max-width: 52rem) 100vw, 42rem"
-                        alt=(if picture.alt.is_empty() { &product.content.title } else { &picture.alt });
-                }
-                None => (blank_picture(&product.content.title, product.id.uid())),
-            }
-            @if media.len() > 1 {
-                div.few {
-                    @for (at, picture) in media.iter().enumerate() {
-                        @let number = (at + 1).to_string();
-                        a id={ "picture-" (number) } data-live aria-current=[(at == shown).then_some("true")]
-                            aria-label={ (visit.say("Picture ")) (number) }
-                            href=(visit.link(path, &[("sku", &sku), ("picture", &number)])) {
-                            img src=(picture_path(&picture.hash, 160)) alt="" width="80" height="80" loading="lazy";
-                        }
-                    }
-                }
-            }
-        }
-    }
+
+    let slides = media.iter().enumerate().map(|(at, one)| {
+        let url = visit.link(path, &[("sku", &sku), ("picture", &(at + 1).to_string())]);
+        context! { picture => picture(&one.hash, &one.alt), url, is_current => at == shown }
+    });
+    (media.get(shown).map(|one| picture(&one.hash, &one.alt)), slides.collect())
 }
 
 /// One row of links for each option, such as size. A link keeps the other options if there is such a
 /// variant.
-fn options(visit: &Visit, product: &ShownProduct, chosen: Option<&ShownVariant>, path: &str) -> Markup {
-    let Some(chosen) = chosen else { return html! {} };
-    if product.variants.len() == 1 {
-        let values = product.content.options.iter().zip(&chosen.options).filter(|(_, value)| !value.is_empty());
-        return html! { @for (name, value) in values { p.dim dir="auto" { (name) ": " b { (value) } } } };
-    }
-    html! {
-        @for (option, name) in product.content.options.iter().enumerate() {
-            div.option {
-                p id={ "option-" (option) } dir="auto" { (name) }
-                ul.options aria-labelledby={ "option-" (option) } {
-                    @for (number, target) in targets(&product.variants, chosen, option).into_iter().enumerate() {
-                        li {
-                            a id={ "option-" (option) "-" (number) } data-live dir="auto"
-                                href=(visit.link(path, &[("sku", &target.sku_id.to_string())]))
-                                aria-current=[(target.value(option) == chosen.value(option)).then_some("true")]
-                                data-sold-out[target.available_units == 0] {
-                                (target.value(option))
-                                @if target.available_units == 0 {
-                                    span.unseen { ", " (stock_text(visit, 0)) }
-                                }
-                            }
-                        }
-                    }
-                }
+fn options(visit: &Visit, product: &ShownProduct, chosen: &ShownVariant, path: &str) -> Vec<Variable> {
+    let options = product.content.options.iter().enumerate().map(|(option, name)| {
+        let targets = targets(&product.variants, chosen, option).into_iter().filter(|_| product.variants.len() > 1);
+        let choices = targets.map(|target| {
+            context! {
+                label => target.value(option),
+                url => visit.link(path, &[("sku", &target.sku_id.to_string())]),
+                is_current => target.value(option) == chosen.value(option),
+                is_sold_out => target.available_units == 0,
             }
-        }
-    }
+        });
+        context! { name, value => chosen.value(option), choices => Variable::from_iter(choices) }
+    });
+    options.collect()
 }
 
 /// Returns one variant for each value of an option, in the order of the variants.

@@ -136,6 +136,8 @@ pub struct ProductTile {
     /// Units of all variants that are for sale.
     pub available_units: u64,
     pub availability: ShownAvailability,
+    /// Includes those that only staff may see.
+    pub fields: FieldValues,
 }
 
 /// How soon a buyer can have something, the best first.
@@ -727,6 +729,7 @@ impl ProductTile {
             picture: product.content.media.into_iter().next(),
             title: product.content.title,
             slug: product.content.slug,
+            fields: product.content.fields,
         }
     }
 }

@@ -1,22 +1,22 @@
 //! Products in lists, their pictures, and their stock in words.
 
 use agora_api_base::response::price::price_text;
-use agora_domain::{Uid, id::PrefixedId};
+use agora_domain::{Uid, fields::FieldOwner, id::PrefixedId};
 use agora_views::products::PropertyCount;
 use maud::{Markup, html};
+use minijinja::{Value, context};
 
 use crate::{
     layout::ShopFrame,
     product_facts::comparisons,
     rows::{ProductId, ProductTile},
     terms::{offer_label, regular_price},
+    themes::values::{part, picture},
     visit::Visit,
 };
 
 /// Maximum number of available units that buyers see as a number.
 const FEW_UNITS_MAX: u64 = 10;
-/// Number of tiles whose pictures are loaded at once, because they are visible without scrolling.
-const FIRST_TILES: usize = 4;
 /// Number of colours that stand in for missing pictures.
 const TONES: u128 = 6;
 
@@ -43,48 +43,37 @@ impl TilePage {
     }
 }
 
-/// Returns a list of products.
-pub fn shelf(visit: &Visit, shop: &ShopFrame, tiles: &[ProductTile]) -> Markup {
+/// Returns a list of products for a template.
+pub fn shelf(visit: &Visit, shop: &ShopFrame, tiles: &[ProductTile]) -> Vec<Value> {
     let (before, after) = visit.say("from {price}").split_once("{price}").unwrap_or_default();
     let tax = shop.own.price_note.as_ref().and_then(|note| note.tax(visit));
-    html! {
-        ul.shelf {
-            @for (number, tile) in tiles.iter().enumerate() {
-                li {
-                    a.tile href=(visit.link(&tile.path, &[])) {
-                        span.picture {
-                            @match &tile.picture {
-                                Some(picture) => {
-                                    img src=(picture_path(&picture.hash, 480)) alt=(picture.alt) width="480"
-                                        height="480" loading=[(number >= FIRST_TILES).then_some("lazy")];
-                                }
-                                None => (blank_picture(&tile.title, tile.id.uid())),
-                            }
-                            @if tile.available_units <= FEW_UNITS_MAX {
-                                span.flag data-tone=[(tile.available_units > 0).then_some("warn")] {
-                                    (few_units(visit, tile.available_units))
-                                }
-                            }
-                            @if let Some(label) = offer_label(visit, &tile.offer).filter(|_| tile.available_units > 0) {
-                                span.flag data-tone="sale" { (label) }
-                            }
-                        }
-                        b dir="auto" { (tile.title) }
-                        @if let Some(price) = tile.price {
-                            span.price {
-                                @if tile.has_several_prices && !before.is_empty() { small { (before) } }
-                                (price_text(price, shop.currency, visit.formats))
-                                @if tile.has_several_prices && !after.is_empty() { small { (after) } }
-                                (regular_price(visit, shop, &tile.offer))
-                                @if let Some(tax) = tax { " " small { (tax) } }
-                                (comparisons(visit, shop, price, &tile.offer, tile.basis))
-                            }
-                        }
-                    }
+    let value = |tile: &ProductTile| {
+        let price = html! {
+            @if let Some(price) = tile.price {
+                span.price {
+                    @if tile.has_several_prices && !before.is_empty() { small { (before) } }
+                    (price_text(price, shop.currency, visit.formats))
+                    @if tile.has_several_prices && !after.is_empty() { small { (after) } }
+                    (regular_price(visit, shop, &tile.offer))
+                    @if let Some(tax) = tax { " " small { (tax) } }
+                    (comparisons(visit, shop, price, &tile.offer, tile.basis))
                 }
             }
+        };
+        let is_available = tile.available_units > 0;
+        context! {
+            picture => tile.picture.as_ref().map(|one| picture(&one.hash, &one.alt)),
+            title => &tile.title,
+            url => visit.link(&tile.path, &[]),
+            price => part(price),
+            stock => (tile.available_units <= FEW_UNITS_MAX).then(|| few_units(visit, tile.available_units)),
+            offer => offer_label(visit, &tile.offer).filter(|_| is_available),
+            blank => tile.picture.is_none().then(|| part(blank_picture(&tile.title, tile.id.uid()))),
+            is_available,
+            fields => shop.fields(visit, FieldOwner::Product, &tile.fields),
         }
-    }
+    };
+    tiles.iter().map(value).collect()
 }
 
 /// Returns the path of a picture with at most this width, in pixels: 160, 480 or 1200.

@@ -17,7 +17,7 @@ use agora_domain::{
 use agora_language::{AmountFormat, Language, Languages, TextArea, TextValues};
 use http::{HeaderMap, Uri, request::Parts};
 
-use crate::{language, shop_words::ShopWords};
+use crate::{language, shop_words::ShopWords, themes::compiled::PageTheme};
 
 /// Parameters that pages know. Others, which advertisers add to links, are ignored.
 const PARAMETERS: &[&str] = &[
@@ -48,6 +48,7 @@ pub struct Visit {
     pub cdn: Option<Arc<str>>,
     /// The merchant's scripts, if this page may have them. A preview in the console has none.
     pub scripts: Vec<(Uid, Arc<ShopScript>)>,
+    pub theme: PageTheme,
     /// Whether the address names the language.
     is_language_given: bool,
     /// Scheme and host, such as `https://shop.example`. Empty if the client did not send a valid
@@ -72,6 +73,7 @@ impl Visit {
             words: OnceLock::new(),
             cdn: None,
             scripts: Vec::new(),
+            theme: PageTheme::default(),
             offered,
             is_language_given: given.is_some(),
             origin: shop_address(&parts.headers).unwrap_or_default(),
@@ -116,6 +118,11 @@ impl Visit {
     /// Returns the token of a preview link. It is none of [`PARAMETERS`], which links keep.
     pub fn preview_token(&self) -> Option<String> {
         Query::of_probe(self.uri.query(), &["preview_token"]).get("preview_token").map(str::to_owned)
+    }
+
+    /// Returns the token of a link to the preview of a theme.
+    pub fn theme_preview(&self) -> Option<String> {
+        Query::of_probe(self.uri.query(), &["theme_preview"]).get("theme_preview").map(str::to_owned)
     }
 
     /// Returns a time in the shop's time zone. The zone is named, because buyers may be in another one.

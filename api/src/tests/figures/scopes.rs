@@ -116,7 +116,7 @@ const WITHOUT_SALES: &str = "\
     getShippingTemplate listSkus getSkuByCode getSku getSkuAnnotation getSkuPolicy listStorefrontCategories \
     listStorefrontPages getStorefrontPage listStorefrontProducts getStorefrontProduct getStorefrontShop \
     listStorefrontVariants listPostcodeRates listTranslations getTranslation listWarnings getShopWords listStorefrontTexts \
-    listCheckoutRules getCheckoutRule listConditionVariables \
+    listThemes getTheme getThemeFiles getLiveTheme listCheckoutRules getCheckoutRule listConditionVariables \
     getConsoleSettings getFrontEnd getCss listScripts getScript \
     listLanguages getLanguageTemplate getRootFiles createSocketTicket getPausedWork";
 
