@@ -109,6 +109,7 @@ mod stock_locations;
 mod storefront;
 mod text_schema;
 mod texts;
+mod themes;
 mod tracking;
 mod transfers;
 mod uncharged;
