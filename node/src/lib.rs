@@ -22,6 +22,7 @@ mod running;
 mod setup;
 mod start;
 mod terminal;
+mod theme_folder;
 mod tls;
 mod upgrade;
 mod webhooks;
@@ -80,6 +81,7 @@ fn run(command: CliCommand) -> anyhow::Result<()> {
         CliCommand::SupportBundle(args) => on_one_thread(diagnosis::bundle::run(&args)),
         CliCommand::Import(args) => on_one_thread(import::run(&args)),
         CliCommand::Export(args) => on_one_thread(operation::export::run(&args)),
+        CliCommand::Theme(command) => on_one_thread(theme_folder::run(&command)),
         CliCommand::Webhooks(command) => on_one_thread(webhooks::run(&command)),
         CliCommand::Owner(cli::OwnerCommand::ResetPassword(args)) => {
             on_one_thread(operation::owner::reset_password(&args))

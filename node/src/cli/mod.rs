@@ -23,6 +23,7 @@ mod rehearse;
 mod restore;
 mod resume;
 mod standby;
+mod theme;
 mod upgrade;
 mod webhooks;
 
@@ -49,6 +50,7 @@ pub use self::rehearse::{RehearsalBenchArgs, RehearseArgs};
 pub use self::restore::RestoreFileArgs;
 pub use self::resume::ResumeArgs;
 pub use self::standby::{PromoteArgs, StandbyCommand};
+pub use self::theme::{ThemeArgs, ThemeCommand};
 pub use self::upgrade::UpgradeArgs;
 pub use self::webhooks::{ListenArgs, TestEventArgs, WebhooksCommand};
 
@@ -124,6 +126,9 @@ pub enum CliCommand {
     /// Receive the events of a shop on this machine, to develop a receiver of webhooks
     #[command(subcommand)]
     Webhooks(WebhooksCommand),
+    /// Edit a theme of the storefront in a folder
+    #[command(subcommand)]
+    Theme(ThemeCommand),
     /// Let an owner who cannot sign in into the console again
     #[command(subcommand)]
     Owner(OwnerCommand),

@@ -114,6 +114,17 @@ pub async fn create(client: &Client, categories: &BTreeMap<&str, String>) -> any
         "footer_text": text("A demo shop: nothing here is for sale.", "演示店铺，商品均不出售。"),
     });
     client.put("/api/v2/config/look", "demo-look", &look).await?;
+
+    let files = json!({
+        "theme.json": include_str!("theme/theme.json"),
+        "assets/theme.css": include_str!("theme/assets/theme.css"),
+        "layout.html": include_str!("theme/layout.html"),
+        "tile.html": include_str!("theme/tile.html"),
+        "sections/picture.html": include_str!("theme/sections/picture.html"),
+        "sections/promises.html": include_str!("theme/sections/promises.html"),
+    });
+    let theme = json!({"name": "Night market", "files": files, "sections": [{"template": "promises", "position": 1}]});
+    client.post("/api/v2/themes", "demo-theme", &theme).await?;
     Ok(())
 }
 

@@ -15,5 +15,6 @@ mod rehearsal;
 mod revocations;
 mod shared_settings;
 mod telemetry;
+mod themes;
 mod tls;
 mod webhooks;
