@@ -40,8 +40,9 @@ const all = () => [
 /** @returns {Section[]} */
 const extensions = () => [
   ['/settings/fields', t('Own fields'), t('custom fields, metafields, engraving, surcharge')],
-  ['/settings/apps', t('Apps'), t('own payment methods, cheque, other providers, live rates')],
+  ['/settings/themes', t('Themes'), t('templates, HTML, fonts, sections')],
   ['/settings/rules', t('Checkout rules'), t('minimum order, conditions, restrictions')],
+  ['/settings/apps', t('Apps'), t('own payment methods, cheque, other providers, live rates')],
   ['/settings/scripts', t('Scripts'), t('Google Analytics, Meta pixel, Plausible, Baidu Tongji, chat, consent')],
   ['/settings/css', t('Own CSS'), t('style sheet, design')],
   ['/settings/front-end', t('Own front end'), t('headless, CORS, links in e-mails')],
