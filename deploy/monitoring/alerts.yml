@@ -48,7 +48,7 @@ groups:
       description: "Probable cause: Data, backups or another program have left less than 10 %, or less than `storage.free_bytes_min`. Find what has grown with `du -xh -d2` on that disk. Enlarge it or free space. Never delete `log.*` or `rows-*`."
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/DiskFull'
   - alert: PaymentFailures
-    expr: 'max without (instance) (100 * (sum without (result) (increase(agora_payment_starts_total{result="failed"}[5m])) >= 10) / sum without (result) (increase(agora_payment_starts_total[5m])) > 5 or agora_lane_calls_waiting{dep=~"wechat|alipay|stripe"} >= 10 and agora_breaker_state > 0)'
+    expr: 'max without (instance) (100 * (sum without (result) (increase(agora_payment_starts_total{result="failed"}[5m])) >= 10) / sum without (result) (increase(agora_payment_starts_total[5m])) > 5 or agora_lane_calls_waiting{dep=~"wechat|alipay|stripe|paypal|app_1|app_2|app_3|app_4|app_5|app_6|app_7|app_8|app_9|app_10|app_11|app_12|app_13|app_14|app_15|app_16|app_17|app_18|app_19|app_20|app_21|app_22|app_23|app_24|app_25|app_26|app_27|app_28|app_29|app_30|app_31|app_32"} >= 10 and agora_breaker_state > 0)'
     for: 2s
     keep_firing_for: 20s
     labels: {severity: P1}
@@ -524,6 +524,15 @@ groups:
       summary: "VAT IDs cannot be checked"
       description: "Probable cause: VIES or the register of a member state is down, or a firewall blocks it. Businesses pay VAT meanwhile. Read the reason in the node's log, and check that the node reaches `outbound.vies_url`."
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/ViesUnavailable'
+  - alert: RateAppFailing
+    expr: 'max without (instance) (increase(agora_rate_app_failures_total[1h]) > 5 and increase(agora_rate_app_answers_total[1h]) == 0)'
+    for: 30m
+    keep_firing_for: 20s
+    labels: {severity: P3}
+    annotations:
+      summary: "Apps give no shipping fees or tax rates"
+      description: "Probable cause: An app is down, disabled, or answers wrongly. Orders use the shop's own tables meanwhile, or are refused. Check the app in the settings. The result explains what is wrong."
+      runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/RateAppFailing'
   - alert: TaxThresholdExceeded
     expr: 'max without (instance) (agora_tax_threshold_exceeded == 1)'
     for: 0s
@@ -605,6 +614,24 @@ groups:
       summary: "Sales stay far below the usual"
       description: "Probable cause: Buyers cannot reach the shop or cannot pay, or a popular product is sold out. Open the shop from outside, as a buyer does, and run `agora smoke`."
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/BusinessAnomaly'
+  - alert: ConditionFailing
+    expr: 'max without (instance) (agora_conditions_failing > 0)'
+    for: 0s
+    keep_firing_for: 20s
+    labels: {severity: P3}
+    annotations:
+      summary: "A condition or a surcharge cannot be calculated"
+      description: "Probable cause: It divides by zero or overflows for some carts. Their buyers lose a discount or a method, or cannot order. Find the expression in the log, in the line `condition failed`, and correct it."
+      runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/ConditionFailing'
+  - alert: ThemeFailing
+    expr: 'max without (instance) (increase(agora_theme_failures_total[1h]) > 0)'
+    for: 0s
+    keep_firing_for: 20s
+    labels: {severity: P3}
+    annotations:
+      summary: "The theme fails on some pages"
+      description: "Probable cause: A template has a mistake. Buyers see these pages in the default theme, and can still order. Find `theme_failed` in the log. It names the page, the file and the line. Correct a copy of the theme and publish it, or publish the previous theme."
+      runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/ThemeFailing'
   - alert: ReloadFailed
     expr: 'agora_config_reload_failed == 1'
     for: 0s
