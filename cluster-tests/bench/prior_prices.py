@@ -19,7 +19,9 @@ from typing import Any
 from catalogue import PORT, WAIT_S, Cluster, write_products
 
 ORDERS_PER_S = 100
-QUIET_S = 15
+QUIET_S = 30
+# The nodes compact the imported rows for a while, which would flatter the comparison.
+SETTLING_S = 45
 
 
 def call(cluster: Cluster, path: str, body: object = None, method: str | None = None) -> Any:
@@ -77,7 +79,7 @@ def measure(cluster: Cluster, file: Path, products: int) -> None:
     sku = call(cluster, "/products", {"title": "Load", "status": "ACTIVE", "variants": [variant]})["variants"][0]
     account = call(cluster, "/accounts", {"name": "Buyer", "kind": "customer"})
     order = {"user_id": account["id"], "items": [{"sku_id": sku["sku_id"], "quantity": 1}]}
-    order_during(cluster, order, "warming up", lambda: time.sleep(QUIET_S))
+    order_during(cluster, order, "warming up", lambda: time.sleep(SETTLING_S))
     order_during(cluster, order, "before the sale", lambda: time.sleep(QUIET_S))
 
     call(cluster, "/promotions", {"code": "HALF", "type": "PERCENT", "off_bps": 5_000})

@@ -27,7 +27,7 @@ use super::price_replay::PriceReplay;
 /// Time for which events are collected.
 const PAUSE: Duration = Duration::from_millis(200);
 /// Size from which a transaction takes no further history. Orders in the same log entry wait for it.
-const BATCH_BYTES_MAX: usize = 32 * 1024;
+const BATCH_BYTES_MAX: usize = 8 * 1024;
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub async fn record(api: ApiState, job: Job) -> ApiResult<()> {
@@ -89,8 +89,8 @@ async fn store(api: &ApiState, replay: &mut PriceReplay) -> ApiResult<()> {
             let began = Instant::now();
             commit(api, mem::take(&mut requests)).await?;
             bytes = 0;
-            // Orders have the log to themselves for half of the time.
-            sleep(began.elapsed()).await;
+            // Orders have the log to themselves for three quarters of the time.
+            sleep(3 * began.elapsed()).await;
         }
         tokio::task::yield_now().await;
     }
