@@ -94,6 +94,12 @@ fn a_mistake_has_its_position_and_advice() {
     }
 }
 
+#[test]
+fn a_filter_that_prints_a_list_uses_up_steps() {
+    let result = result_of("{% for a in title if tiles|capitalize %}{% endfor %}");
+    assert!(result.contains("too many steps"), "{result}");
+}
+
 struct Dice(u64);
 
 impl Dice {
