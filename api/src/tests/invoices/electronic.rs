@@ -226,7 +226,13 @@ async fn an_invoice_and_its_credit_note_state_their_tax_in_the_national_currency
     save(Value::Null).await.expect(200);
     let invoice = seller.invoice("DE 10115", "standard", Value::Null).await;
     save(json!([])).await.expect(200);
-    let credit_note = seller.credit_one_unit(&invoice, 2).await;
+
+    // A refund in a foreign currency needs an approval.
+    let no = text(&invoice["order_no"]);
+    let refund = seller.shop.refund(&no, json!({"lines": [{"line_id": 1, "quantity": 1}]})).await;
+    let approval = post(&format!("/api/v2/refunds/{}/approve", text(&refund["id"])), json!({}));
+    seller.shop.bench.write(approval).await.expect(200);
+    let credit_note = seller.shop.papers(&no, 2).await.remove(1);
 
     for (paper, extension, expected) in [
         (&invoice, "pdf", "4.70 EUR|1 USD = 0.92 EUR"),
