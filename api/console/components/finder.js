@@ -28,9 +28,13 @@ export function Finder({ label, placeholder, path, onPick, show, isOff, onAdd, a
   const choose = then => {
     then();
     setText('');
+  };
+  /** @param {() => void} then */
+  const chooseByButton = then => {
+    choose(then);
     field()?.focus();
   };
-  // A barcode scanner presses Enter before the results are there.
+  // A barcode scanner presses Enter before the results are there. By then the person may be typing in another field.
   const wantsFirst = useRef(false);
   useEffect(() => {
     if (!wantsFirst.current || loading) return;
@@ -73,7 +77,7 @@ export function Finder({ label, placeholder, path, onPick, show, isOff, onAdd, a
             class="item"
             key=${row.id ?? row.sku_id}
             disabled=${isOff?.(row)}
-            onClick=${() => choose(() => onPick(row))}>
+            onClick=${() => chooseByButton(() => onPick(row))}>
             ${'sku_id' in row && html`<${Thumb} size="s" of=${row.picture} name=${title} />`}
             <span class="cut">${title}</span>
             <span class="end faint small nowrap">${more}</span>
@@ -82,7 +86,7 @@ export function Finder({ label, placeholder, path, onPick, show, isOff, onAdd, a
       })}
       ${wanted && !loading && !rows.length && html`<p class="small faint">${t('No results for “{text}”', { text: wanted })}</p>`}
       ${wanted && !loading && onAdd && !rows.some((/** @type {any} */ row) => row.name === wanted) && html`
-        <button type="button" class="item" onClick=${() => choose(() => onAdd(wanted))}>
+        <button type="button" class="item" onClick=${() => chooseByButton(() => onAdd(wanted))}>
           <${Icon} name="user-plus" size="s" />
           <span class="cut">${t('Add “{name}” as a new customer', { name: wanted })}</span>
         </button>

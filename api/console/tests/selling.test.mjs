@@ -105,9 +105,16 @@ test('codes are printed, one is revoked, and another lowers the price of a new o
   await press('Revoke', dialog());
   await said('Revoked');
 
+  // The product is found only while the code is being typed.
   await open('/orders/new');
+  let hold;
+  const search = new Promise(resolve => (hold = resolve));
+  await page.route(/\/stock\?.*q=/, hold, { times: 1 });
   await pick(field('Add a product'), code('TRAY'));
-  await field('Coupon codes').fill(revoked);
+  await field('Coupon codes').focus();
+  await (await search).continue();
+  await page.getByRole('button', { name: 'Place order for' }).waitFor();
+  await page.keyboard.insertText(revoked);
   await region('Payment').getByText('Revoked').waitFor();
   await field('Coupon codes').fill(valid);
   await pick(field('Find a customer'), customer.name);
