@@ -12,6 +12,7 @@ use agora_api_base::{
     },
     endpoint::disk_guard::check_room,
     kinds::{PriceCursor, PriceHistory},
+    pacer::Pacer,
     response::problem::{ApiResult, Problem},
     state::ApiState,
 };
@@ -48,7 +49,8 @@ pub async fn record(api: ApiState, job: Job) -> ApiResult<()> {
         let step = api.shop.run_blocking(move || -> ApiResult<(PriceReplay, bool)> {
             let rows = shop.read_local()?;
             let rules = shop.rules()?;
-            let mut replay = earlier.map_or_else(|| PriceReplay::resume(&rows, &rules, days, now_ms), Ok)?;
+            let resume = || PriceReplay::resume(&rows, &rules, days, now_ms, Pacer::new(&shop));
+            let mut replay = earlier.map_or_else(resume, Ok)?;
             let is_current = replay.step(&rows, &rules, now_ms)?;
 
             // The sort is stable, so the prices of each history stay in their order.

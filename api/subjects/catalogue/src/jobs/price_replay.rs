@@ -15,6 +15,7 @@ use agora_actors::{
 };
 use agora_api_base::{
     kinds::{PriceCursor, PriceHistory},
+    pacer::Pacer,
     response::problem::ApiResult,
     shared::prior_prices::PRICE_RULE_KINDS,
 };
@@ -56,12 +57,13 @@ pub struct PriceReplay {
     pub must_store: bool,
     rules: GuestRules,
     skipped: usize,
+    pacer: Pacer,
 }
 
 impl PriceReplay {
     /// Continues at the stored cursor. The first replay begins twice the period ago, so that sales which
     /// are already running get their prior prices too.
-    pub fn resume(rows: &ReadView, present: &ShopRules, days: u16, now_ms: i64) -> ApiResult<Self> {
+    pub fn resume(rows: &ReadView, present: &ShopRules, days: u16, now_ms: i64, pacer: Pacer) -> ApiResult<Self> {
         let stored = match rows.content::<PriceCursor>(PriceCursor::id())? {
             Some(cursor) if rows.gap_after(cursor.after)?.is_none() => Some(cursor),
             _ => None,
@@ -96,7 +98,7 @@ impl PriceReplay {
                 PriceCursor { began_ms, after, time_ms: began_ms, ..PriceCursor::default() }
             }
         };
-        let mut replay = Self { cursor, observed: Vec::new(), must_store: false, rules, skipped: 0 };
+        let mut replay = Self { cursor, observed: Vec::new(), must_store: false, rules, skipped: 0, pacer };
         if is_first {
             replay.observe(rows, present, AffectedSkus { is_all: true, ..AffectedSkus::default() })?;
         }
@@ -105,6 +107,7 @@ impl PriceReplay {
 
     /// Handles the next events. Returns whether it has reached `now_ms`, which was read before `rows`.
     pub fn step(&mut self, rows: &ReadView, present: &ShopRules, now_ms: i64) -> ApiResult<bool> {
+        self.pacer.restart();
         let page = rows.feed_page(self.cursor.after, EVENTS_PER_READ)?;
         for entry in page.items.chunk_by(|a, b| a.index == b.index) {
             if !self.pass_time(rows, present, entry[0].time_ms)? {
@@ -279,6 +282,7 @@ impl PriceReplay {
         sku: SkuId,
         mut facts: ArticleFacts,
     ) -> ApiResult<()> {
+        self.pacer.rest();
         let Some(stored) = past.rows().sku(sku)? else { return Ok(()) };
         let then = match past.terms(&stored) {
             // The limit of work is meant for one request, not for a whole catalogue.

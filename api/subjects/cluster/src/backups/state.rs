@@ -10,6 +10,7 @@ use std::{
 use agora_actors::JobResult;
 use agora_api_base::{
     config::{ApiConfig, BackupConfig},
+    pacer::Pacer,
     parts::Part,
     response::{
         problem::{ApiResult, Code, Problem},
@@ -34,13 +35,6 @@ use tokio::{
 
 use super::opened::{BackupOverview, LastInventory, OpenedStore};
 
-/// Time for which long work runs between two rests.
-const SLICE: Duration = Duration::from_millis(2);
-/// Length of a rest as a multiple of the work before it, and its maximum.
-const REST_FACTOR: u32 = 3;
-const REST_MAX: Duration = Duration::from_millis(50);
-/// Time without a write after which long work no longer rests.
-const IDLE: Duration = Duration::from_millis(200);
 /// Maximum time that work waits for other work of its kind.
 const TURN_TIMEOUT: Duration = Duration::from_secs(30);
 /// Maximum number of threads for each [`BackupTask`].
@@ -215,8 +209,7 @@ pub async fn blocking<T: Send + 'static>(
         // Not 503, because a client would then start the same work on the next node.
         return Err(Problem::new(Code::LimitExceeded, "this node is busy with a backup: try again when that is done"));
     };
-    let written = Cell::new((api.shop.cluster().applied_index(), None));
-    let worker = BackupWorker { api: api.clone(), store: opened(api), rested: Cell::new(Instant::now()), written };
+    let worker = BackupWorker { api: api.clone(), store: opened(api), pacer: Pacer::new(&api.shop) };
     let done = api.shop.run_blocking(move || {
         let _turn = turn;
         work(&worker)
@@ -233,9 +226,7 @@ pub struct BackupWorker {
     pub api: ApiState,
     /// The store that was in force when the work began.
     pub store: Arc<OpenedStore>,
-    rested: Cell<Instant>,
-    /// The applied index, and when it was last seen to change.
-    written: Cell<(u64, Option<Instant>)>,
+    pacer: Pacer,
 }
 
 impl BackupWorker {
@@ -245,8 +236,7 @@ impl BackupWorker {
 
     /// Leaves most of the time to the orders, while there are any.
     pub fn pace(&self) -> Result<()> {
-        let worked = self.rested.get().elapsed();
-        if worked < SLICE {
+        if !self.pacer.is_due() {
             return Ok(());
         }
         if *self.api.stop.borrow() {
@@ -255,14 +245,7 @@ impl BackupWorker {
         if !opened(&self.api).is_same_place(&self.store) {
             return Err(ArchiveError::failed("the backup store has changed: repeat the request"));
         }
-        let applied = self.api.shop.cluster().applied_index();
-        if applied != self.written.get().0 {
-            self.written.set((applied, Some(Instant::now())));
-        }
-        if self.written.get().1.is_some_and(|at| at.elapsed() < IDLE) {
-            std::thread::sleep((worked * REST_FACTOR).min(REST_MAX));
-        }
-        self.rested.set(Instant::now());
+        self.pacer.rest();
         Ok(())
     }
 
@@ -307,7 +290,7 @@ impl BackupWorker {
     pub fn drill_while(&self, is_wanted: &dyn Fn() -> bool) -> Result<()> {
         let is_abandoned = Cell::new(false);
         let result = self.drill(&|| {
-            if self.rested.get().elapsed() >= SLICE && !is_wanted() {
+            if self.pacer.is_due() && !is_wanted() {
                 is_abandoned.set(true);
                 return Err(ArchiveError::failed("the drill is abandoned"));
             }
