@@ -3,14 +3,15 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::tax_ids::issues_eu_vat_ids;
 use crate::{
+    country::iso_code,
     form,
     json_text::currency_text,
     money::{Currency, Money},
     time::{DAY_MS, Timestamp},
 };
 
+const CURRENCIES: &str = include_str!("../../data/currencies.txt");
 const BILLION: i64 = 1_000_000_000;
 /// Allows for monthly rates that are entered late.
 const RECENT_MS: i64 = 45 * DAY_MS;
@@ -46,7 +47,7 @@ impl ConversionRate {
     /// Returns the rate of a day from `currency` into that of a country or region.
     pub fn find<'a>(rates: &'a [Self], currency: Currency, place: &str, day: &str) -> Option<&'a Self> {
         let converting = rates.iter().filter(|rate| rate.currency == currency && rate.tax_currency != currency);
-        let national = converting.filter(|rate| is_used_in(rate.tax_currency.as_str(), place));
+        let national = converting.filter(|rate| is_used_in(rate.tax_currency, place));
         national.filter(|rate| rate.starts_on.as_str() <= day).max_by_key(|rate| &rate.starts_on)
     }
 
@@ -71,20 +72,22 @@ fn start_ms(day: &str) -> Option<i64> {
     format!("{day}T00:00:00.000Z").parse().ok().map(Timestamp::ms)
 }
 
-/// Returns `None` outside the EU.
-pub(super) fn national_currency(country: &str) -> Option<&'static str> {
-    let own = ["CZK", "DKK", "HUF", "PLN", "RON", "SEK"].into_iter().find(|code| code.starts_with(country));
-    issues_eu_vat_ids(country).then_some(own.unwrap_or("EUR"))
+/// Whether a currency is legal tender in a country, or in the country of a region.
+pub(super) fn is_used_in(currency: Currency, place: &str) -> bool {
+    let country = iso_code(place.get(..2).unwrap_or(place));
+    let countries = CURRENCIES.lines().find_map(|line| line.strip_prefix(currency.as_str()));
+    countries.is_some_and(|countries| countries.split_whitespace().any(|one| one == country))
 }
 
-/// The code of a currency begins with that of its country, or with X if several share it.
-fn is_used_in(code: &str, place: &str) -> bool {
-    let country = place.get(..2).unwrap_or(place);
-    let known = match country {
-        "AD" | "MC" | "ME" | "SM" | "XK" => Some("EUR"),
-        "IM" | "XI" => Some("GBP"),
-        "LI" => Some("CHF"),
-        _ => national_currency(country),
-    };
-    known.map_or(code.starts_with(country) || code.starts_with('X'), |own| own == code)
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_currency_is_national_only_where_it_is_legal_tender() {
+        for (code, inside, outside) in [("EUR", "PT-30", "PL"), ("GBP", "XI", "IE"), ("USD", "EC", "CA-QC")] {
+            let currency: Currency = code.parse().unwrap();
+            assert!(is_used_in(currency, inside) && !is_used_in(currency, outside), "{code}");
+        }
+    }
 }

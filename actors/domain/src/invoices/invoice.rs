@@ -5,7 +5,10 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::conversion::{ConversionRate, national_currency};
+use super::{
+    conversion::{ConversionRate, is_used_in},
+    tax_ids::issues_eu_vat_ids,
+};
 use crate::{
     address::Address,
     document::{AUDIT_LEVEL, DocumentBody, DocumentId, DocumentKind, ListKey, NoAction, PersonalData, TERMS_LEVEL},
@@ -330,7 +333,7 @@ impl Invoice {
     }
 
     fn lacks_rate(&self) -> bool {
-        let is_foreign = national_currency(&self.seller.country).is_some_and(|own| own != self.currency.as_str());
+        let is_foreign = issues_eu_vat_ids(&self.seller.country) && !is_used_in(self.currency, &self.seller.country);
         let Some(details) = &self.details else { return false };
         let has_recent = details.exchange_rate.as_ref().is_some_and(|rate| rate.is_recent_on(&self.issued_on));
         is_foreign && self.tax_minor != 0 && !has_recent

@@ -229,14 +229,12 @@ impl OrderInvoicing<'_> {
     }
 
     /// Returns the rate of the day on which the tax became chargeable: by payment, by supply, or by this invoice.
-    fn exchange_rate(&self, then: &Order) -> Option<ConversionRate> {
+    fn exchange_rate(&self, then: &Order, taxed_in: &[String]) -> Option<ConversionRate> {
         let rates = self.settings.exchange_rates.as_ref()?;
         let paid_ms = then.receipts().map(|(step, _)| step.at_ms);
         let day = (self.day_of)(paid_ms.chain(supplied_ms(then)).min().unwrap_or(self.now_ms));
 
-        let bases = then.tax().into_iter().flat_map(|tax| &tax.lines);
-        let abroad = bases.filter(|basis| basis.reason == TaxReason::Destination).map(|basis| basis.place.as_str());
-        let mut places = abroad.take(1).chain([self.seller_country]);
+        let mut places = taxed_in.iter().map(String::as_str).chain([self.seller_country]);
         places.find_map(|place| ConversionRate::find(rates, then.total.currency, place, &day)).cloned()
     }
 
@@ -245,14 +243,15 @@ impl OrderInvoicing<'_> {
         let unpaid_minor = then.payable().minor - then.received_minor().unwrap_or(0);
         let bases = then.tax().into_iter().flat_map(|tax| &tax.lines);
         let abroad = bases.filter(|basis| basis.reason == TaxReason::Destination).map(|basis| basis.place.clone());
+        let taxed_in = Vec::from_iter(BTreeSet::from_iter(abroad));
 
         InvoiceDetails {
             gross_lines: includes_tax && !self.buyer.is_business(),
             logo: self.logo.clone(),
             terms: self.terms.clone(),
             lacks_xml: false,
-            exchange_rate: self.exchange_rate(then),
-            taxed_in: BTreeSet::from_iter(abroad).into_iter().collect(),
+            exchange_rate: self.exchange_rate(then, &taxed_in),
+            taxed_in,
             delivered_to: then.address().map(|address| address.country.clone()),
             paid_minor: (gross_minor - unpaid_minor.max(0)).max(0),
             components: then.charged_components(self.chargebacks),
