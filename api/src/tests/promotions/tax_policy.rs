@@ -450,10 +450,12 @@ async fn british_businesses_owe_their_own_vat_and_pounds_have_their_own_maximum(
 #[tokio::test]
 async fn a_flat_fee_serves_only_the_overseas_territories_that_it_names() {
     let (shop, lamp) = lamp_shop().await;
-    let fee = json!({"name": "Post", "fee_minor": 500, "regions": ["FR", "JE"]});
+    let fee = json!({"name": "Post", "fee_minor": 500, "regions": ["FR", "JE", "MF"]});
     let method = shop.bench.write(post("/api/v2/shipping-methods/flat", fee)).await.expect(201);
 
-    for (place, is_served) in [("FR 75001", true), ("FR 97400", false), ("GB JE2 3AB", true), ("GB N1 9GU", false)] {
+    for (place, is_served) in
+        [("FR 75001", true), ("FR 97400", false), ("FR 97054", true), ("GB JE2 3AB", true), ("GB N1 9GU", false)]
+    {
         let body = merge([order(&shop.buyer, &[(&lamp, 1)]), to(place), json!({"shipping_method_id": method["id"]})]);
         shop.bench.send(post("/api/v2/quotes", body)).await.expect(if is_served { 200 } else { 409 });
     }
