@@ -295,9 +295,8 @@ test('the checkout names and marks an item that has sold out, and the buyer orde
   assert.deepEqual(await page.locator('.little li', { hasText: 'Sold out' }).locator('b').allInnerTexts(), [name]);
   await assertAccessible('sold-out item');
 
-  await follow('View cart');
   await press(`Remove ${name}`);
-  await follow('Go to checkout');
+  await page.locator('aside [role=alert]').waitFor({ state: 'detached' });
   await press('Place order for ¥112.00');
   await see('Pay within');
   expectFailures(/409/);

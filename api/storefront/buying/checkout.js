@@ -11,7 +11,7 @@ import { customer, get, ownContact, send, sleep } from './api.js';
 import { announced } from './announced.js';
 import { Items, daysText, feeText } from './bill.js';
 import { CheckoutBilling, billingIn, billingPart } from './billing.js';
-import { cart, changeCart, checkOut, couponRejection, loadCartToDeliver, recoverOrder } from './cart.js';
+import { cart, changeCart, checkOut, couponRejection, loadCartToDeliver, recoverOrder, setQuantity } from './cart.js';
 import { isPricedByPostcode, placeIn, useCheckoutPricing } from './checkout-pricing.js';
 import { Choices } from './choices.js';
 import { GuaranteeNotice, useReturnExceptions } from './consumer-notices.js';
@@ -83,6 +83,30 @@ function lineFault({ sku_id, line_id, gift }) {
   const obstacle =
     !gift && warnings().find(one => one.sku_id === sku_id && [undefined, line_id - 1].includes(one.item) && isObstacle(one));
   return obstacle && html`<small class="strong bad">${warningText(obstacle)}</small>`;
+}
+
+/**
+ * Offers to remove an item of which no unit can be ordered. Other obstacles need a choice in the cart.
+ * @param {{ obstacle: any, isBusy: boolean, onRemove: (ids: string[]) => void }} props
+ */
+function Remedy({ obstacle, isBusy, onRemove }) {
+  /** @type {{ id?: string, sku_id: string, name: string }[]} */
+  const lines = cart.value.lines.filter((/** @type {any} */ line) => line.sku_id === obstacle.sku_id);
+  const isUnavailable = obstacle.available === 0 || obstacle.code === 'SKU_NOT_SELLABLE';
+  if (!isUnavailable || !lines.length) return html`<a href=${link('/cart')}>${t('View cart')}</a>`;
+
+  const remove = () => onRemove(lines.map(line => line.id ?? line.sku_id));
+  return html`
+    <button
+      type="button"
+      class="btn"
+      data-size="s"
+      aria-label=${t('Remove {name}', { name: lines[0].name })}
+      disabled=${isBusy}
+      onClick=${remove}>
+      ${t('Remove')}
+    </button>
+  `;
 }
 
 const SignInLink = () => html`<a href=${link('/account', { next: 'checkout' })}>${t('Sign in')}</a>`;
@@ -249,6 +273,11 @@ function Checkout({
     if (hasAddress && customer.value && !chosen && savesAddress) await send('POST', '/me/addresses', { address }).catch(() => {});
     await showOrder(no);
   };
+  const remove = (/** @type {string[]} */ ids) => {
+    form.dismiss();
+    // The remaining items can have other delivery methods.
+    pricing.run(() => Promise.all(ids.map(id => setQuantity(id, 0))).then(pricing.price));
+  };
   const addresses = [
     ...saved.map(one => ({ id: one.id, icon: 'house', title: one.address.name, note: addressText(one.address) })),
     { id: '', icon: 'plus', title: t('Another address') },
@@ -337,7 +366,7 @@ function Checkout({
         <${Summary} />
         ${obstacle ? html`
           <${Notice} tone="bad" text=${obstacleText(obstacle, cart.value.lines)}>
-            ${isObstacle(obstacle) && html`<a href=${link('/cart')}>${t('View cart')}</a>`}
+            ${isObstacle(obstacle) && html`<${Remedy} obstacle=${obstacle} isBusy=${pricing.isBusy} onRemove=${remove} />`}
           <//>
         ` : html`
           <${Failure} of=${form.problem ?? pricing.problem} />

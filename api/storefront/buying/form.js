@@ -28,7 +28,7 @@ export function useForm(initial) {
   const [rejections, setRejections] = useState(0);
   const ref = useRef(/** @type {any} */ (null));
   const marked = useRef(/** @type {unknown} */ (null));
-  const { isBusy, problem, on } = useAction();
+  const { isBusy, problem, on, dismiss } = useAction();
   useLayoutEffect(() => ref.current?.querySelector('[aria-invalid="true"]')?.focus(), [rejections]);
 
   /** @param {(string | undefined)[][]} found names of fields with their errors */
@@ -70,7 +70,7 @@ export function useForm(initial) {
     }),
   });
   const isCorrected = problem === marked.current && !!problem?.errors?.length && !Object.values(faults).some(Boolean);
-  return { values, set, field, submits, on, isBusy, problem: isCorrected ? null : problem };
+  return { values, set, field, submits, on, dismiss, isBusy, problem: isCorrected ? null : problem };
 }
 
 /** @param {{ form: ReturnType<typeof useForm>, onSave: () => Promise<unknown>, onCancel: () => void, children: any }} props */

@@ -62,7 +62,7 @@ export function useAction() {
     const isSecondClick = event.detail > 1;
     if (!running.current && !isSecondClick) run(task);
   };
-  return { isBusy, problem, run, on };
+  return { isBusy, problem, run, on, dismiss: () => setProblem(null) };
 }
 
 /** Renders the result of `load`, also after "back" has restored the page. @param {{ load: () => Promise<any>, children: (loaded: any) => unknown }} props */
