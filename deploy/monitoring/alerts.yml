@@ -522,7 +522,7 @@ groups:
     labels: {severity: P3}
     annotations:
       summary: "VAT IDs cannot be checked"
-      description: "Probable cause: VIES or the register of a member state is down, or a firewall blocks it. Businesses pay VAT meanwhile. Read the reason in the node's log, and check that the node reaches `outbound.vies_url`."
+      description: "Probable cause: VIES, a member state or HMRC is down or blocked, or HMRC refuses the credentials. Businesses pay VAT meanwhile. Read the reason in the node's log, and check that the node reaches `outbound.vies_url`."
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/ViesUnavailable'
   - alert: RateAppFailing
     expr: 'max without (instance) (increase(agora_rate_app_failures_total[1h]) > 5 and increase(agora_rate_app_answers_total[1h]) == 0)'

@@ -16,6 +16,7 @@ mod client;
 mod exchange;
 mod failure;
 mod formats;
+mod hmrc;
 mod keys;
 mod messages;
 mod mock;
@@ -45,6 +46,7 @@ pub use carriers::{
 pub use cause::root_cause;
 pub use client::{OutboundClient, http_client};
 pub use failure::PaymentFailure;
+pub use hmrc::{HMRC_URL, HmrcAccess, HmrcClient};
 pub use keys::{KeyFault, KeyField, ProviderKeys};
 pub use messages::{
     ALIYUN_SMS_URL, MailAttachment, MessageClient, MessageNetwork, OutgoingMessage, SendFailure, WECHAT_MESSAGES_URL,
@@ -62,6 +64,6 @@ pub use provider::{
 pub use standard_webhooks::WebhookSecret;
 pub use stripe::STRIPE_URL;
 pub use targets::{TargetClient, TargetRules};
-pub use vies::{VIES_MOCK, VIES_URL, ViesAnswer, ViesClient};
+pub use vies::{RegisterAnswer, VIES_MOCK, VIES_URL, ViesClient};
 pub use wechat::WECHAT_URL;
 pub use x509::Validity;

@@ -18,7 +18,7 @@ const RESPONSE_BYTES_MAX: usize = 1 << 20;
 const TEXT_CHARS_MAX: usize = 200;
 
 #[derive(Debug, Default)]
-pub struct ViesAnswer {
+pub struct RegisterAnswer {
     pub is_valid: bool,
     pub consultation_number: Option<String>,
     /// The registered name and address, which some states do not disclose.
@@ -40,7 +40,7 @@ impl ViesClient {
     ///
     /// # Errors
     /// The reason why there is no answer about the id.
-    pub async fn check(&self, id: &str, requester: Option<&str>) -> Result<ViesAnswer, String> {
+    pub async fn check(&self, id: &str, requester: Option<&str>) -> Result<RegisterAnswer, String> {
         if self.origin == VIES_MOCK {
             return imitate(id);
         }
@@ -51,7 +51,7 @@ impl ViesClient {
         }
     }
 
-    async fn request(&self, id: &str, requester: Option<&str>) -> Result<ViesAnswer, String> {
+    async fn request(&self, id: &str, requester: Option<&str>) -> Result<RegisterAnswer, String> {
         let (prefix, number) = id.split_at_checked(2).unwrap_or_default();
         let mut fields = json!({"countryCode": prefix, "vatNumber": number});
         if let Some((own_prefix, own_number)) = requester.and_then(|own| own.split_at_checked(2)) {
@@ -67,7 +67,7 @@ impl ViesClient {
         let error = text(&body["errorWrappers"][0]["error"]).or_else(|| text(&body["userError"]));
         match error.as_deref() {
             None | Some("VALID" | "INVALID") => {}
-            Some("INVALID_INPUT") => return Ok(ViesAnswer::default()),
+            Some("INVALID_INPUT") => return Ok(RegisterAnswer::default()),
             Some(code) => return Err(code.to_owned()),
         }
 
@@ -78,27 +78,31 @@ impl ViesClient {
         let name = text(&body["name"]);
         let parts = [name.clone(), text(&body["address"])];
         let holder = parts.into_iter().flatten().reduce(|name, address| format!("{name}, {address}"));
-        Ok(ViesAnswer { is_valid, consultation_number: text(&body["requestIdentifier"]), holder, name })
+        Ok(RegisterAnswer { is_valid, consultation_number: text(&body["requestIdentifier"]), holder, name })
     }
 }
 
 /// Returns a field as one line. VIES writes `---` for what it does not disclose.
-fn text(field: &Value) -> Option<String> {
+pub fn text(field: &Value) -> Option<String> {
     let given = field.as_str()?.trim();
     let line = given.replace(char::is_control, " ");
     (!["", "---"].contains(&given)).then(|| line.chars().take(TEXT_CHARS_MAX).collect())
 }
 
 /// Answers only for obvious samples, so that it never confirms the id of a real buyer.
-fn imitate(id: &str) -> Result<ViesAnswer, String> {
+fn imitate(id: &str) -> Result<RegisterAnswer, String> {
     if id.contains("12345678") {
         let name = Some("Sample company".to_owned());
-        return Ok(ViesAnswer {
+        return Ok(RegisterAnswer {
             is_valid: true,
             consultation_number: Some("MOCK".to_owned()),
             holder: name.clone(),
             name,
         });
     }
-    if id.contains("00000000") { Ok(ViesAnswer::default()) } else { Err("the imitation knows no such id".to_owned()) }
+    if id.contains("00000000") {
+        Ok(RegisterAnswer::default())
+    } else {
+        Err("the imitation knows no such id".to_owned())
+    }
 }

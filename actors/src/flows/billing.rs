@@ -34,8 +34,6 @@ pub(super) async fn store(
     let is_doubtful = parts(decided).any(is_untaxed_by_id) && check.has_other_holder(&buyer_names(details, decided));
     check.vat_id = Some(vat_id.clone());
     check.follow_up = match check.result {
-        // No register answers about a British number.
-        VatResult::Unavailable if check.country == "GB" => Some(VatFollowUp::Review),
         VatResult::Unavailable => Some(VatFollowUp::Retry),
         // The result has arrived after the order was priced.
         VatResult::Valid if !parts(decided).any(uses_vat_id) => Some(VatFollowUp::Review),

@@ -2,7 +2,7 @@
 
 use std::{fmt, path::PathBuf, sync::Arc};
 
-use agora_connectors::OutboundClient;
+use agora_connectors::{HmrcAccess, OutboundClient};
 use agora_media::{
     download::DownloadRules,
     s3::S3Settings,
@@ -189,6 +189,7 @@ pub struct ServiceUrls {
     pub aliyun_sms: String,
     pub wechat_messages: String,
     pub vies: String,
+    pub hmrc: HmrcAccess,
     pub client: OutboundClient,
 }
 

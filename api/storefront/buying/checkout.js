@@ -223,7 +223,8 @@ function Checkout({
   const address = chosen?.address ?? addressIn(hasAddress ? values : placeOnly);
   const billingForm = billingPart(form, address.country);
   // A VAT id changes the tax, also in a shop that issues its invoices elsewhere.
-  const checksVatIds = !!shopRules.tax_area?.some(member => member !== home && EU.includes(member));
+  const sellsAcrossEu = !!shopRules.tax_area?.some(member => member !== home && EU.includes(member));
+  const checksVatIds = sellsAcrossEu || (!!shopRules.collects_in_britain && home !== 'GB' && address.country === 'GB');
   const offered = checksVatIds ? `invoice ${billing}` : billing;
   const billed = offered && billingForm.values.is_wanted ? billingIn(billingForm.values) : undefined;
   const { payments, refused } = paymentChoice(cart.value);

@@ -137,6 +137,7 @@ fn country_rules(rows: &StoreRows) -> ApiResult<String> {
     let zones = set.shipping_templates.values().flat_map(|template| &template.zones);
     let mut by_postcode = BTreeSet::from_iter(zones.filter_map(ShippingZone::postcode_country));
     let mut untaxes_businesses = false;
+    let mut collects_in_britain = false;
     if let Some(policy) = &set.tax.policy {
         let territories = policy.territories.iter().filter(|territory| !territory.postcodes.is_empty());
         by_postcode.extend(territories.map(|territory| territory.country.as_str()));
@@ -145,13 +146,14 @@ fn country_rules(rows: &StoreRows) -> ApiResult<String> {
 
         let lacks_vat_id = rows.view().seller_lacks_vat_id()?;
         untaxes_businesses = !lacks_vat_id && !policy.is_small_business_at(rows.api.shop.wall_ms());
+        collects_in_britain = !lacks_vat_id && is_registered("GB");
     }
 
     let tax_area = set.tax.policy.as_ref().map(|policy| &policy.members);
     let shown = json!({
         "consumer": rules.consumer, "tax_area": tax_area, "postcode_countries": by_postcode,
         "untaxes_businesses": untaxes_businesses, "prices_by_street": set.has_rate_apps(),
-        "judges_address": rules.conditions.reads_address,
+        "judges_address": rules.conditions.reads_address, "collects_in_britain": collects_in_britain,
     });
     Ok(shown.to_string())
 }

@@ -13,7 +13,7 @@ use agora_actors::hosts::HOSTS_MAX;
 use agora_domain::shop::{ORDER_OVERTIME_MAX, ORDER_OVERTIME_MIN};
 
 use agora_api::{
-    ALIPAY_URL, ALIYUN_SMS_URL, KUAIDI100_URL, PAYPAL_URL, SF_URL, STRIPE_URL, VIES_URL, WECHAT_MESSAGES_URL,
+    ALIPAY_URL, ALIYUN_SMS_URL, HMRC_URL, KUAIDI100_URL, PAYPAL_URL, SF_URL, STRIPE_URL, VIES_URL, WECHAT_MESSAGES_URL,
     WECHAT_URL,
 };
 
@@ -645,6 +645,20 @@ const KEYS: &[Key] = &[
     ),
     key("outbound", "ca", Rule::Text { default: "" }, "Further such CAs as PEM text, which all nodes can share."),
     key("outbound", "vies_url", Rule::Text { default: VIES_URL }, "Address of VIES, which checks VAT ids, or mock."),
+    key("outbound", "hmrc_url", Rule::Text { default: HMRC_URL }, "Address of HMRC's API."),
+    key(
+        "outbound",
+        "hmrc_client_id",
+        Rule::Text { default: "" },
+        "Your application at HMRC, with which the shop checks British VAT numbers.",
+    ),
+    key("outbound", "hmrc_client_secret", Rule::OptionalSecret, "The secret of that application."),
+    key(
+        "outbound",
+        "hmrc_vat_number",
+        Rule::Text { default: "" },
+        "Your own British VAT number. With it, HMRC gives a receipt for each check.",
+    ),
     key(
         "log",
         "format",

@@ -2,7 +2,8 @@
 
 use std::path::Path;
 
-use agora_api::{NotificationsConfig, OutboundClient, ServiceUrls, VIES_MOCK, is_secure_origin};
+use agora_api::{HmrcAccess, NotificationsConfig, OutboundClient, ServiceUrls, VIES_MOCK, is_secure_origin};
+use agora_domain::invoices::is_british_vat_number;
 use rustls::pki_types::{CertificateDer, pem::PemObject};
 
 use super::reader::ConfigReader;
@@ -13,6 +14,7 @@ pub fn urls(reader: &mut ConfigReader<'_>, folder: &Path) -> Option<ServiceUrls>
     let [sf, kuaidi100] = ["sf_url", "kuaidi100_url"].map(|name| origin(reader, "carriers", name));
     let [aliyun, messages] = ["aliyun_url", "mini_program_url"].map(|name| origin(reader, "notifications", name));
     let vies = origin(reader, "outbound", "vies_url");
+    let hmrc = hmrc(reader);
     let client = outbound(reader, folder)?;
     Some(ServiceUrls {
         wechat: wechat?,
@@ -24,6 +26,7 @@ pub fn urls(reader: &mut ConfigReader<'_>, folder: &Path) -> Option<ServiceUrls>
         aliyun_sms: aliyun?,
         wechat_messages: messages?,
         vies: vies?,
+        hmrc: hmrc?,
         client,
     })
 }
@@ -32,6 +35,30 @@ pub fn notifications(reader: &mut ConfigReader<'_>) -> Option<NotificationsConfi
     let private_networks = reader.text("notifications", "private_networks").map(|choice| choice == "allow");
     let preview = reader.flag("notifications", "preview");
     Some(NotificationsConfig { private_networks: private_networks?, preview: preview? })
+}
+
+fn hmrc(reader: &mut ConfigReader<'_>) -> Option<HmrcAccess> {
+    let [client_id, client_secret, own_number] =
+        ["hmrc_client_id", "hmrc_client_secret", "hmrc_vat_number"].map(|name| reader.text("outbound", name));
+    let access = HmrcAccess {
+        origin: origin(reader, "outbound", "hmrc_url")?,
+        client_id: client_id?,
+        client_secret: client_secret?,
+        own_number: own_number?.chars().filter(char::is_ascii_digit).collect(),
+    };
+
+    if !access.client_id.is_empty() && access.client_secret.is_empty() {
+        reader.problem("outbound.hmrc_client_id needs outbound.hmrc_client_secret");
+        return None;
+    }
+
+    // The numbers of HMRC's sandbox have no check digits.
+    let is_mistyped = access.origin == agora_api::HMRC_URL && !is_british_vat_number(&access.own_number);
+    if is_mistyped && !access.own_number.is_empty() {
+        reader.problem("outbound.hmrc_vat_number is no British VAT number: check its digits");
+        return None;
+    }
+    Some(access)
 }
 
 fn outbound(reader: &mut ConfigReader<'_>, folder: &Path) -> Option<OutboundClient> {

@@ -63,7 +63,8 @@ fn unknown_keys_are_refused_with_the_nearest_known_one() {
     refused(&format!("{}[raf]\n", good()), &["unknown section [raf]: did you mean [raft]"]);
     refused(
         &format!("{}[outbound]\ncolour_of_the_sky = 1\n", good()),
-        &["unknown key outbound.colour_of_the_sky: known are proxy, ca_file, ca, vies_url"],
+        &["unknown key outbound.colour_of_the_sky: known are proxy, ca_file, ca, vies_url, hmrc_url, hmrc_client_id, \
+           hmrc_client_secret, hmrc_vat_number"],
     );
     refused(
         &good().replace("id = 1\npeer", "id = 1\npear = 2\npeer"),
@@ -462,6 +463,14 @@ fn the_outbound_proxy_and_authorities_are_checked() {
         &["outbound.proxy is not the address of a proxy: give http:// or https://, a host and a port"],
     );
     refused(
+        &format!("{}[outbound]\nhmrc_client_id = 'shop'\n", good()),
+        &["outbound.hmrc_client_id needs outbound.hmrc_client_secret"],
+    );
+    refused(
+        &format!("{}[outbound]\nhmrc_vat_number = 'GB123456789'\n", good()),
+        &["outbound.hmrc_vat_number is no British VAT number: check its digits"],
+    );
+    refused(
         &with("ca_file = 'absent.pem'"),
         &["outbound.ca_file is \"absent.pem\": give a readable file with certificates in PEM"],
     );
@@ -577,6 +586,10 @@ fn a_rollback_to_0_8_allows_its_keys_and_fetched_secrets() {
         "media.credentials",
         "media.credentials_url",
         "outbound.ca",
+        "outbound.hmrc_client_id",
+        "outbound.hmrc_client_secret",
+        "outbound.hmrc_url",
+        "outbound.hmrc_vat_number",
         "outbound.vies_url",
         "payments.paypal_url",
         "tls.ca_key",

@@ -122,7 +122,9 @@ fn is_guessable(key: &str) -> bool {
 }
 
 fn is_sandbox(url: &str) -> bool {
-    ["http://", "sandbox", "-sbox.", "alipaydev."].iter().any(|mark| url.to_ascii_lowercase().contains(mark))
+    ["http://", "sandbox", "-sbox.", "alipaydev.", "test-api.service.hmrc."]
+        .iter()
+        .any(|mark| url.to_ascii_lowercase().contains(mark))
 }
 
 /// The state of the host, as this process sees it.
@@ -225,6 +227,7 @@ mod tests {
             ("payments", "alipay_url", "https://openapi-sandbox.example", "sandbox"),
             ("payments", "stripe_url", "http://127.0.0.1:8420", "sandbox"),
             ("outbound", "vies_url", "mock", "sandbox"),
+            ("outbound", "hmrc_url", "https://test-api.service.hmrc.gov.uk", "sandbox"),
             ("payments", "wechat_url", "https://api2.example", ""),
         ] {
             assert_eq!(refused(values(&[(section, name, value.into())])), expected, "{value}");

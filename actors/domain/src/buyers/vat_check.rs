@@ -1,4 +1,4 @@
-//! The answer of VIES, the EU's register of VAT ids, about one id.
+//! The answer of VIES, the EU's register of VAT ids, or of HMRC's, about one id.
 //!
 //! The latest check of an id is found by a hash of its encrypted form, and is removed after 30 days.
 //! An order keeps a copy of the check with which it was placed, as the evidence for its tax.
@@ -22,7 +22,7 @@ const VALID_MS: i64 = 30 * DAY_MS;
 const PAUSE_MS: i64 = 60_000;
 /// Words that two names can share without being those of one business.
 const COMMON_WORDS: &str = "aps bvba company eood eurl gmbh kft lda limited ltd ood oyj sarl sas sasu sia spa spółka \
-    sprl srl uab and und van der des les";
+    sprl srl uab llp plc group holdings services trading the and und van der des les";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]

@@ -65,7 +65,12 @@ pub fn issues_eu_vat_ids(country: &str) -> bool {
 }
 
 /// Whether nine digits, or twelve of a branch, have the check digits of the old or the new series.
+/// Government departments and health authorities have none.
 pub fn is_british_vat_number(number: &str) -> bool {
+    if let [b'G', b'D', serial @ ..] | [b'H', b'A', serial @ ..] = number.as_bytes() {
+        return serial.len() == 3 && serial.iter().all(u8::is_ascii_digit);
+    }
+
     let digits: Vec<u32> = number.chars().filter_map(|sign| sign.to_digit(10)).collect();
     let sum: u32 = digits.iter().zip([8, 7, 6, 5, 4, 3, 2, 10, 1]).map(|(digit, weight)| digit * weight).sum();
     digits.len() == number.len() && [9, 12].contains(&digits.len()) && sum > 0 && [0, 42].contains(&(sum % 97))

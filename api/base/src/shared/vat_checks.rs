@@ -1,4 +1,4 @@
-//! Checks a buyer's VAT id with VIES before a sale, and stores the result for the quote.
+//! Checks a buyer's VAT id with VIES or HMRC before a sale, and stores the result for the quote.
 //!
 //! No failure here prevents an order. The buyer then pays tax, and a job repeats the request.
 
@@ -8,7 +8,7 @@ use std::{
 };
 
 use agora_actors::{BoxFuture, Consistency, ReadView};
-use agora_connectors::{ViesAnswer, ViesClient};
+use agora_connectors::{HmrcClient, RegisterAnswer, ViesClient};
 use agora_domain::{
     Document,
     buyers::{VatCheck, VatResult},
@@ -30,9 +30,9 @@ use crate::{
     vault::KeyVault,
 };
 
-/// Maximum time for which a request waits for VIES.
+/// Maximum time for which a request waits for a register.
 const WAIT_MS_MAX: u64 = 5_000;
-/// Maximum number of requests to VIES that the buyers at one address cause in an hour.
+/// Maximum number of requests to registers that the buyers at one address cause in an hour.
 const PER_HOUR_MAX: u64 = 30;
 const CALL_SLOTS: WorkSlots = WorkSlots::new(8);
 
@@ -42,10 +42,17 @@ impl Part for ViesClient {
     }
 }
 
+impl Part for HmrcClient {
+    fn new(config: &ApiConfig) -> Self {
+        Self::with(&config.services.client, &config.services.hmrc)
+    }
+}
+
+/// Each pair counts VIES, then HMRC, so that the answers of one do not hide the outage of the other.
 #[derive(Default)]
 struct ViesCounts {
-    answers: AtomicU64,
-    failures: AtomicU64,
+    answers: [AtomicU64; 2],
+    failures: [AtomicU64; 2],
 }
 
 impl Part for ViesCounts {
@@ -56,8 +63,14 @@ impl Part for ViesCounts {
 
 pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
     let counts = api.part::<ViesCounts>();
-    page.counter("agora_vies_answers_total", "Answers of VIES about a VAT id.", counts.answers.load(Relaxed));
-    page.counter("agora_vies_failures_total", "Requests to VIES without an answer.", counts.failures.load(Relaxed));
+    for (name, help, [vies, hmrc]) in [
+        ("agora_vies_answers_total", "Answers of a register about a VAT id.", &counts.answers),
+        ("agora_vies_failures_total", "Requests to a register of VAT ids without an answer.", &counts.failures),
+    ] {
+        page.head(name, "counter", help);
+        page.sample(name, r#"register="vies""#, vies.load(Relaxed));
+        page.sample(name, r#"register="hmrc""#, hmrc.load(Relaxed));
+    }
 }
 
 /// The id of another member state than the shop's, or a British one in a shop that collects British VAT from
@@ -95,15 +108,21 @@ impl ForeignVatId {
         Duration::from_millis(WAIT_MS_MAX.min(call.api.config.request_timeout_ms / 2))
     }
 
-    /// Asks VIES. Also returns the registered name and address, which are never stored.
+    /// False if only staff can confirm the id.
+    pub fn has_register(&self, api: &ApiState) -> bool {
+        self.plain.strip_prefix("GB").is_none_or(|number| api.config.services.hmrc.can_check(number))
+    }
+
+    /// Asks the register. Also returns the registered name and address, which are never stored.
     pub fn ask<'a>(&'a self, api: &'a ApiState, wait: Duration) -> BoxFuture<'a, (VatCheck, Option<String>)> {
         Box::pin(async move {
-            // HMRC's register is not asked, so only staff can confirm a British number.
-            if let Some(number) = self.plain.strip_prefix("GB") {
+            if !self.has_register(api) {
+                let number = &self.plain["GB".len()..];
                 let result = if is_british_vat_number(number) { VatResult::Unavailable } else { VatResult::Invalid };
                 return (VatCheck { result, ..self.unanswered(api) }, None);
             }
 
+            let register = usize::from(self.country == "GB");
             let answer = tokio::time::timeout(wait, self.request(api)).await;
             let mut check = self.unanswered(api);
             match answer.unwrap_or_else(|_| Err("no response in time".to_owned())) {
@@ -111,20 +130,24 @@ impl ForeignVatId {
                     check.result = if answer.is_valid { VatResult::Valid } else { VatResult::Invalid };
                     check.consultation_number = answer.consultation_number;
                     check.name_marks = check.marks_of(answer.name.as_deref().unwrap_or_default());
-                    api.part::<ViesCounts>().answers.fetch_add(1, Relaxed);
+                    api.part::<ViesCounts>().answers[register].fetch_add(1, Relaxed);
                     (check, answer.holder)
                 }
                 Err(reason) => {
-                    tracing::warn!(country = %self.country, %reason, "VIES is unavailable; the VAT id stays unchecked");
-                    api.part::<ViesCounts>().failures.fetch_add(1, Relaxed);
+                    tracing::warn!(country = %self.country, %reason, "VAT register failed; the id stays unchecked");
+                    api.part::<ViesCounts>().failures[register].fetch_add(1, Relaxed);
                     (check, None)
                 }
             }
         })
     }
 
-    async fn request(&self, api: &ApiState) -> Result<ViesAnswer, String> {
+    async fn request(&self, api: &ApiState) -> Result<RegisterAnswer, String> {
         let _slot = CALL_SLOTS.take(api).await;
+        if let Some(number) = self.plain.strip_prefix("GB") {
+            return api.part::<HmrcClient>().check(number).await;
+        }
+
         let own_id = own_vat_id(api);
         api.part::<ViesClient>().check(&self.plain, own_id.as_deref()).await
     }

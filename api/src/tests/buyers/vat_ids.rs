@@ -1,4 +1,4 @@
-//! Buyers who pay no tax: businesses whose VAT id an imitation of VIES confirms, and exempt customers.
+//! Buyers who pay no tax: businesses whose VAT id an imitation of VIES or HMRC confirms, and exempt customers.
 
 use std::time::Duration;
 
@@ -47,10 +47,49 @@ impl FakeVies {
     }
 }
 
+/// The last two digits of a number choose the response. Only the latest token is valid.
+#[derive(Default)]
+struct FakeHmrc {
+    token: u32,
+    has_recovered: bool,
+}
+
+impl FakeHmrc {
+    fn respond(&mut self, path: &str, headers: &http::HeaderMap, form: &str) -> (u16, Value) {
+        if path == "/oauth/token" {
+            assert_eq!(form, "grant_type=client_credentials&scope=read%3Avat&client_id=shop&client_secret=a%26b");
+            self.token += 1;
+            return (200, json!({"access_token": self.token.to_string(), "expires_in": 14_400}));
+        }
+
+        assert_eq!(headers["accept"], "application/vnd.hmrc.2.0+json");
+        if headers["authorization"] != format!("Bearer {}", self.token).as_str() {
+            return (401, json!({"code": "INVALID_CREDENTIALS"}));
+        }
+
+        let numbers = path.strip_prefix("/organisations/vat/check-vat-number/lookup/").unwrap();
+        let number = numbers.trim_end_matches("/999999973");
+        let has_requester = number != numbers;
+        let target = json!({"name": "The Lamps PLC", "vatNumber": number, "address": {"line1": "Road 1"}});
+        let body = json!({"target": target, "consultationNumber": has_requester.then_some("ypA7")});
+        match &number[number.len() - 2..] {
+            "01" => (404, json!({"code": "NOT_FOUND"})),
+            "03" if has_requester => (403, json!({"code": "INVALID_REQUEST"})),
+            _ if self.has_recovered => (200, body),
+            "10" => (404, json!({"code": "MATCHING_RESOURCE_NOT_FOUND"})),
+            "11" => (500, body),
+            "12" => (200, json!({"target": {"vatNumber": "222222222"}})),
+            "13" => (401, json!({"code": "INVALID_CREDENTIALS"})),
+            _ => (200, body),
+        }
+    }
+}
+
 /// A German shop with a lamp at 119.00.
 struct LampShop {
     bench: Bench,
     vies: Arc<Mutex<FakeVies>>,
+    hmrc: Arc<Mutex<FakeHmrc>>,
     lamp: String,
     account: String,
 }
@@ -60,7 +99,8 @@ fn put(path: &str, body: Value) -> Ask {
 }
 
 fn address_in(country: &str) -> Value {
-    json!({"name": "Ada", "country": country, "city": "Town", "line1": "Road 1", "postal_code": "75001"})
+    let postcode = if country == "GB" { "N1 9GU" } else { "75001" };
+    json!({"name": "Ada", "country": country, "city": "Town", "line1": "Road 1", "postal_code": postcode})
 }
 
 fn total(order: &Value) -> &Value {
@@ -86,14 +126,29 @@ impl LampShop {
             }
         });
         let router = axum::Router::new().route("/taxation_customs/vies/rest-api/check-vat-number", handler);
+
+        let hmrc = Arc::new(Mutex::new(FakeHmrc::default()));
+        let shared = Arc::clone(&hmrc);
+        let router = router.fallback(move |uri: http::Uri, headers: http::HeaderMap, form: String| {
+            let (status, body) = shared.lock().respond(uri.path(), &headers, &form);
+            std::future::ready((http::StatusCode::from_u16(status).unwrap(), body.to_string()))
+        });
+
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let mut config = ApiConfig::default();
         config.notifications.preview = true;
         config.services.vies = format!("http://{}", listener.local_addr().unwrap());
+        config.services.hmrc = crate::HmrcAccess {
+            origin: config.services.vies.clone(),
+            client_id: "shop".to_owned(),
+            client_secret: "a&b".to_owned(),
+            own_number: "999999973".to_owned(),
+        };
         tokio::spawn(async move { axum::serve(listener, router).await });
 
         let bench = Bench::with(config).await;
-        let classes = json!([{"code": "standard", "rates": [{"country": "DE", "rate_ppm": 190_000}]}]);
+        let rates = json!([{"country": "DE", "rate_ppm": 190_000}, {"country": "GB", "rate_ppm": 200_000}]);
+        let classes = json!([{"code": "standard", "rates": rates}]);
         let policy = json!({"members": ["DE", "FR", "ES", "GR", "XI"], "deduct_tax": true});
         for setting in [
             put("/api/v2/config/trade", json!({"country": "DE"})),
@@ -105,7 +160,7 @@ impl LampShop {
         }
         let lamp = bench.sku("LAMP", GROSS, 100).await;
         let account = bench.account(1_000_000).await;
-        Self { bench, vies, lamp, account }
+        Self { bench, vies, hmrc, lamp, account }
     }
 
     async fn sell(&self, country: &str, vat_id: &str) -> Value {
@@ -173,7 +228,57 @@ async fn only_a_confirmed_id_removes_the_tax_and_no_answer_of_vies_prevents_an_o
         "each spelling of a prefix is asked for once"
     );
     let metrics = shop.bench.state.metrics_page();
-    assert!(metrics.contains("agora_vies_answers_total 7\n") && !metrics.contains("agora_vies_failures_total 0"));
+    assert!(metrics.contains("agora_vies_answers_total{register=\"vies\"} 7\n"));
+    assert!(!metrics.contains("agora_vies_failures_total{register=\"vies\"} 0"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn hmrc_confirms_a_british_business_at_the_checkout_or_after_an_outage() {
+    let shop = LampShop::start().await;
+    let bench = &shop.bench;
+    bench.change_tax_policy(json!({"collects_in": [{"place": "GB"}]})).await;
+    let sell =
+        async |country: &str, vat_id: &str| shop.sell_to(country, json!({"company": "Lamps", "vat_id": vat_id})).await;
+
+    let stranger = shop.sell_to("GB", json!({"company": "The Bikes PLC", "vat_id": "GB111111100"})).await;
+    let check = shop.check_of(&stranger).await;
+    assert_eq!(json!([check["consultation_number"], check["follow_up"]]), json!(["ypA7", "NAME"]));
+    let answer = bench.send(post(&below(&stranger, "vat-check"), json!({}))).await.expect(200);
+    assert_eq!(answer["holder"], "The Lamps PLC, Road 1");
+    assert_eq!(shop.hmrc.lock().token, 1, "one token serves until it expires");
+    shop.hmrc.lock().token += 1;
+
+    for (country, vat_id, expected) in [
+        ("GB", "gb 340 8043 29", NET), // koblas/stdnum-js#37
+        ("GB", "GB111111100200", NET), // govuk-pay/pay-selfservice#1374
+        ("GB", "GB111111103", NET),
+        ("GB", "GB111111101", GROSS),
+        ("FR", "GB111111100", GROSS),
+    ] {
+        assert_eq!(*total(&sell(country, vat_id).await), expected, "{vat_id} to {country}");
+    }
+    for (vat_id, result) in [
+        ("GB111111101", "INVALID"),
+        ("GB1111100", "INVALID"),       // strangerstudios/pmpro-vat-tax#45
+        ("GBGD001", "UNAVAILABLE"),     // govuk-pay/pay-selfservice#1374
+        ("GB111111110", "UNAVAILABLE"), // hmrc/vat-api#1027
+        ("GB111111111", "UNAVAILABLE"),
+        ("GB111111112", "UNAVAILABLE"),
+        ("GB111111113", "UNAVAILABLE"), // hmrc/income-tax-mtd-changelog#476
+        ("XI111111100", "VALID"),       // taxjar/vat_check#6
+    ] {
+        assert_eq!(bench.send(post(CHECKS, json!({"vat_id": vat_id}))).await.expect(200)["result"], result, "{vat_id}");
+    }
+    // ibericode/vat#49 and #71, yolk/valvat#99: British numbers were sent to VIES.
+    assert_eq!(shop.vies.lock().requests.len(), 1);
+    assert!(bench.state.metrics_page().contains("agora_vies_failures_total{register=\"hmrc\"} 4\n"));
+
+    let late = sell("GB", "GB111111110").await;
+    assert_eq!(json!([total(&late), shop.check_of(&late).await["follow_up"]]), json!([GROSS, "RETRY"]));
+
+    shop.hmrc.lock().has_recovered = true;
+    shop.until_follow_up(&late, json!("REVIEW")).await;
+    assert_eq!(shop.check_of(&late).await["result"], "VALID");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -392,6 +392,9 @@ async fn the_checkout_knows_whether_a_vat_id_or_a_postcode_changes_the_tax() {
         check(&format!("untaxes_businesses:{expected}")).await;
     }
 
+    shop.bench.change_tax_policy(json!({"collects_in": [{"place": "GB"}]})).await;
+    check("collects_in_britain:true").await;
+
     shop.bench.set_up_in("CA-AB").await;
     check("postcode_countries:[CA]").await;
 }
@@ -431,8 +434,8 @@ async fn british_businesses_owe_their_own_vat_and_pounds_have_their_own_maximum(
     assert_eq!(mistyped["result"], "INVALID");
     let placed = shop.buy(&[(&lamp, 1)], business("GB N1 9GU", "GB 339 0727 47")).await;
     assert_eq!(taxes(&placed), "S DESTINATION GB 200000: 9917 + 1983");
-    let billing = shop.read(&format!("/api/v2/orders/{}/billing", text(&placed["order_no"]))).await;
-    assert_eq!(billing["vat_check"]["follow_up"], "REVIEW");
+    let billing = format!("/api/v2/orders/{}/billing", text(&placed["order_no"]));
+    shop.bench.until(&billing, |billing| billing["vat_check"]["follow_up"] == "REVIEW").await;
 
     shop.step(&placed, "vat-check", json!({"confirmed_by_hand": "Looked up on GOV.UK"})).await;
     let corrected = shop.step(&placed, "correct-tax", json!({"refund": true})).await;

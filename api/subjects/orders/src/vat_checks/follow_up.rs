@@ -1,4 +1,4 @@
-//! Asks VIES again about the orders that were taxed during an outage, and keeps the list for staff current.
+//! Asks VIES or HMRC again about the orders that were taxed during an outage, and keeps the list for staff current.
 //!
 //! It is no lane, because the member states fail separately, and one of them must not open a breaker for all.
 
@@ -34,6 +34,8 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 const HANGING_MS: i64 = 300_000;
 /// Age of an order from which staff must decide, because VIES has never answered.
 const RETRY_MS_MAX: i64 = 7 * DAY_MS;
+/// Age of a British order from which staff must decide. They can look its number up on GOV.UK.
+const BRITISH_RETRY_MS_MAX: i64 = DAY_MS;
 /// Time after its expiry for which an order keeps its follow-up. A transfer can revive it as long.
 const REVIVAL_MS_MAX: i64 = 30 * DAY_MS;
 
@@ -75,16 +77,18 @@ impl CheckedOrder {
     }
 
     /// Returns the request that stores a new result. A valid one is evidence, and is never replaced.
-    pub fn record(&self, mut check: VatCheck) -> Option<DocumentRequest> {
-        let is_overdue = check.asked_at.ms() - self.order.0.time_ms() > RETRY_MS_MAX;
+    pub fn record(&self, api: &ApiState, mut check: VatCheck) -> Option<DocumentRequest> {
+        let id = self.vat_id.as_ref()?;
+        let retry_ms_max = if id.country == "GB" { BRITISH_RETRY_MS_MAX } else { RETRY_MS_MAX };
+        let is_overdue = check.asked_at.ms() - self.order.0.time_ms() > retry_ms_max;
         check.follow_up = match (self.result, check.result) {
             (Some(VatResult::Valid), _) | (Some(VatResult::Invalid), VatResult::Unavailable) => return None,
             (_, VatResult::Invalid) if !self.is_open => None,
             _ if !self.has_removable_tax => None,
-            (_, VatResult::Unavailable) if !is_overdue && check.country != "GB" => Some(VatFollowUp::Retry),
+            (_, VatResult::Unavailable) if !is_overdue && id.has_register(api) => Some(VatFollowUp::Retry),
             _ => Some(VatFollowUp::Review),
         };
-        check.vat_id = Some(self.vat_id.as_ref()?.concealed.clone());
+        check.vat_id = Some(id.concealed.clone());
         Some(check.put_for(self.order, self.version))
     }
 }
@@ -172,5 +176,5 @@ async fn next_step(
     if started.elapsed() >= TIMEOUT {
         hanging.insert(id.country.clone(), api.shop.wall_ms() + HANGING_MS);
     }
-    Ok(found.record(answer))
+    Ok(found.record(api, answer))
 }

@@ -1,4 +1,4 @@
-//! `/vat-checks` and `/orders/{order_no}/vat-check`: what VIES says about the VAT ids of buyers.
+//! `/vat-checks` and `/orders/{order_no}/vat-check`: what VIES or HMRC says about the VAT ids of buyers.
 
 pub mod follow_up;
 
@@ -53,7 +53,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::OrdersWrite)
             .or_needs(&[Permission::PaymentsWrite])
             .requires(Access::Shop)
-            .about("Asks VIES about the VAT id in an order's billing data. It changes no tax.")
+            .about("Asks VIES or HMRC about the VAT id in an order's billing data. It changes no tax.")
             .optional_body::<OrderVatQuestion>()
             .returns::<VatAnswer>(),
         Endpoint::write(Method::POST, "/api/v2/orders/{order_no}/vat-check/dismiss", "dismissVatCheck", dismiss)
@@ -131,7 +131,7 @@ async fn check_order(mut call: Call) -> ApiResult<Reply> {
     let answer = VatAnswer { result: Some(check.result), holder: holder.filter(|_| call.caller.sees_contacts) };
     let reply = Reply::json(Success::Ok, &answer);
 
-    let Some(request) = found.record(check) else { return Ok(reply) };
+    let Some(request) = found.record(&call.api, check) else { return Ok(reply) };
     let written = call.write_once(Command::Document(request)).await?;
     Ok(reply.written(written.index, written.replayed))
 }
