@@ -1,4 +1,4 @@
-// What VIES has said about the VAT id of an order's buyer.
+// What VIES or HMRC has said about the VAT id of an order's buyer.
 
 import { send, useResource } from '../../lib/api.js';
 import { t } from '../../lib/i18n.js';
@@ -12,8 +12,7 @@ import { Card, Pairs } from '../../components/page.js';
 
 /** @param {string} [result] @param {string} [country] the issuer of the id */
 export function vatResultText(result = '', country = '') {
-  if (country === 'GB')
-    return { UNAVAILABLE: t('Check digits are right'), INVALID: t('Check digits are wrong') }[result] ?? t('Not checked');
+  if (country === 'GB') return { VALID: t('Confirmed by HMRC'), INVALID: t('No British VAT number') }[result] ?? t('Not checked');
 
   const texts = { VALID: t('Confirmed by VIES'), INVALID: t('Not listed in VIES'), UNAVAILABLE: t('VIES has not answered') };
   return /** @type {Record<string, string>} */ (texts)[result] ?? t('Not checked');
@@ -21,11 +20,15 @@ export function vatResultText(result = '', country = '') {
 
 /** @param {import('../../types').VatCheck} check */
 function nextStep({ result, follow_up, country }) {
+  if (follow_up === 'RETRY' && country === 'GB') return t('The buyer was charged VAT. The shop keeps asking HMRC for a day.');
+  if (result === 'INVALID' && country === 'GB') return t('The buyer was charged VAT. Correct the number, or keep the tax.');
   if (result === 'UNAVAILABLE' && country === 'GB')
     return t('The buyer was charged VAT. Look the number up with “Check a UK VAT number” on GOV.UK, and confirm it by hand.');
   if (follow_up === 'RETRY') return t('The buyer was charged VAT. The shop keeps asking VIES for a week.');
   if (follow_up === 'NAME')
-    return t('This order has no VAT, but its VAT ID is registered under another name. Ask VIES for that name, and compare.');
+    return t(
+      'This order has no VAT, but its VAT ID is registered under another name. Ask the register for that name, and compare.',
+    );
   return result === 'VALID'
     ? t(
         'The buyer was charged VAT before the ID was confirmed. Once the order is paid, correct its tax and refund the difference.',
@@ -43,9 +46,10 @@ export function VatCheck({ order }) {
   const [isConfirming, setConfirming] = useState(false);
   const { busy, problem, run } = useWrite();
   const issuer = details?.vat_id?.slice(0, 2).replace('EL', 'GR');
-  const members = useResource(!!issuer && may('settings:read') && '/config/tax').data?.policy?.members;
-  const home = useResource(!!members && '/config/trade').data?.country;
-  const isCheckable = !!home && issuer !== home && members?.includes(issuer);
+  const policy = useResource(!!issuer && may('settings:read') && '/config/tax').data?.policy;
+  const home = useResource(!!policy && '/config/trade').data?.country;
+  const isBritish = issuer === 'GB' && policy?.collects_in?.some((/** @type {{ place: string }} */ one) => one.place === 'GB');
+  const isCheckable = !!home && issuer !== home && (isBritish || policy?.members?.includes(issuer));
   if (!check && !isCheckable) return null;
 
   const path = `/orders/${order.order_no}/vat-check`;
@@ -79,7 +83,7 @@ export function VatCheck({ order }) {
               data-size="s"
               disabled=${busy}
               onClick=${() => run(() => send('POST', path, {}).then(setAnswer))}>
-              ${check?.country === 'GB' ? t('Check again') : t('Ask VIES now')}
+              ${(check?.country ?? issuer) === 'GB' ? t('Check again') : t('Ask VIES now')}
             </button>
             ${check?.result !== 'VALID' && may('payments:write') && html`
               <button type="button" class="btn" data-size="s" onClick=${() => setConfirming(true)}>
