@@ -101,7 +101,7 @@ async fn only_the_holder_of_a_link_sees_the_latest_draft() {
 
 /// Shopify/cli#5378: an upload damaged a font. SallaApp/Salla-CLI#120: a theme's style sheet was missing.
 #[tokio::test(flavor = "multi_thread")]
-async fn assets_are_served_unchanged_and_only_while_the_console_has_its_own_host() {
+async fn assets_are_served_unchanged_while_their_theme_exists_and_the_console_has_its_own_host() {
     let bench = shop().await;
     let theme =
         create(&bench, json!({"assets/theme.css": "a{}", "assets/theme.js": "", "assets/a.woff2": "AP+A"})).await;
@@ -120,6 +120,13 @@ async fn assets_are_served_unchanged_and_only_while_the_console_has_its_own_host
     for name in ["publish", "preview"] {
         step(&bench, &theme, name).await.problem(409, "INVALID_TRANSITION");
     }
+
+    // A page that is still open may need the files of the previous theme.
+    set_console(&bench, Some("https://admin.example")).await;
+    step(&bench, &theme, "unpublish").await.expect(200);
+    assert_eq!(open(&bench, sheet).await.status, 200);
+    bench.write(ask(Method::DELETE, &theme).header("if-match", "*")).await.expect(200);
+    assert_eq!(open(&bench, sheet).await.status, 404);
 }
 
 /// Shopify/slate#1002: a wrong template was accepted without a message.

@@ -24,7 +24,11 @@ use agora_api_base::{
     state::ApiState,
     web,
 };
-use agora_domain::{Uid, document::DocumentBody, id::PrefixedId};
+use agora_domain::{
+    Uid,
+    document::{DocumentBody, ListKey},
+    id::PrefixedId,
+};
 use axum::{body::Body, response::Response};
 use http::{
     HeaderMap, HeaderValue, StatusCode,
@@ -81,7 +85,10 @@ fn load(api: &ApiState, rows: &ReadView, id: Uid, version: Option<u64>) -> ApiRe
     if let Some(theme) = version.and_then(kept) {
         return Ok(Some(theme));
     }
-    let Some(document) = rows.document::<Theme>(id.into())? else { return Ok(None) };
+    let Some(document) = rows.document::<Theme>(id.into())? else {
+        known(api).remove(&id);
+        return Ok(None);
+    };
     if let Some(theme) = kept(document.version) {
         return Ok(Some(theme));
     }
@@ -96,6 +103,13 @@ fn load(api: &ApiState, rows: &ReadView, id: Uid, version: Option<u64>) -> ApiRe
     }
     all.insert(id, (document.version, theme.clone()));
     Ok(Some(theme))
+}
+
+/// Reads the list of themes, because the row of one is large.
+fn is_stored(api: &ApiState, id: Uid) -> bool {
+    let Ok(rows) = api.shop.read_local() else { return false };
+    let mut stored = rows.document_ids::<Theme>(ListKey::ALL, None, false).take(THEMES_MAX);
+    stored.any(|theme| theme.is_ok_and(|theme| theme.uid() == id))
 }
 
 fn report(fault: &ThemeFault, page: &str) {
@@ -169,7 +183,7 @@ pub async fn asset(api: ApiState, path: String, headers: HeaderMap, network: Opt
         let id = path.trim_start_matches(ASSETS_BASE).split('/').next().and_then(|id| id.parse::<Uid>().ok());
         let Some(id) = id.filter(|_| has_console_host(&api)) else { return ApiResult::Ok(None) };
         let kept = known(&api).get(&id).and_then(|(_, theme)| theme.clone().ok());
-        let kept = kept.filter(|theme| path.starts_with(&theme.assets_path));
+        let kept = kept.filter(|theme| path.starts_with(&theme.assets_path) && is_stored(&api, id));
 
         // The page may be from a node that is ahead of this one.
         let deadline = Instant::now() + Duration::from_millis(api.config.read_timeout_ms);
