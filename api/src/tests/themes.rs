@@ -144,6 +144,7 @@ async fn a_wrong_file_is_refused_with_the_whole_change() {
         ("assets/a.png", "?", "base64"),
         ("theme.json", "{\n\"setings\": []}", "line 2"),
         ("theme.json", r#"{"sections": {"a": {"label": "A"}}}"#, "sections/a.html"),
+        ("theme.json", r#"{"settings": [{"key": "a", "type": "text", "label": "A", "max": 2001}]}"#, "2000 characters"),
     ] {
         let got = change(&bench, &theme, json!({"files": {"good.html": "", path: content}})).await;
         got.expect(400);

@@ -15,6 +15,8 @@ use super::{syntax::ThemeFault, values};
 pub const MANIFEST: &str = "theme.json";
 /// Maximum number of settings of a theme and all its sections.
 const SETTINGS_MAX: usize = 200;
+/// Maximum number of characters in a text, and in all choices of a setting together.
+const TEXT_CHARS_MAX: u16 = 2_000;
 
 #[derive(Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -51,6 +53,11 @@ pub struct ThemeSetting {
 }
 
 impl ThemeSetting {
+    fn is_too_long(&self) -> bool {
+        let allows_long_text = self.kind == FieldType::Text && self.max > Some(i64::from(TEXT_CHARS_MAX));
+        allows_long_text || self.choices.join(",").chars().count() > usize::from(TEXT_CHARS_MAX)
+    }
+
     fn read(&self, check: &mut Check, at: &str, given: &Value) -> Option<FieldValue> {
         let Self { kind, min, max, multiline, .. } = *self;
         ValueRule { kind, min, max, multiline, choices: &self.choices }.read(check, at, given)
@@ -75,6 +82,13 @@ impl ThemeManifest {
             }
         }
         for (number, setting) in manifest.all_settings().enumerate() {
+            if setting.is_too_long() {
+                return wrong(
+                    &setting.key,
+                    &format!("may have {TEXT_CHARS_MAX} characters in its text or its choices"),
+                );
+            }
+
             let mut check = Check::default();
             setting.read(&mut check, "", &setting.default);
             if check.has_errors() || setting.label.trim().is_empty() {

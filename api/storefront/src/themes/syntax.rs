@@ -1,7 +1,8 @@
 //! The part of Jinja that themes may use.
 //!
 //! **Invariant:** a template cannot build a value that is deeper or much larger than those it was given.
-//! Fuel alone is not enough: minijinja prints, compares and drops nested values without counting.
+//! Fuel alone is not enough: minijinja prints, compares and drops nested values without counting, and it
+//! compares and indexes a text of any length for one unit.
 
 use std::{collections::BTreeSet, fmt};
 
@@ -19,6 +20,8 @@ pub const VARIABLES: &str = include_str!("../../theme/variables.txt");
 const TEMPLATE_BYTES_MAX: usize = 60_000;
 /// Maximum number of tokens in a tag, and of `elif` in a file. The parser recurses for each without a limit.
 const CHAIN_MAX: usize = 100;
+/// Maximum number in `list[n]`.
+const INDEX_MAX: usize = 999;
 
 const STATEMENTS: &[&str] = &["if", "elif", "else", "endif", "for", "endfor", "set", "with", "endwith", "include"];
 const KEYWORDS: &[&str] = &["and", "or", "not", "in", "is", "if", "else", "true", "false", "none"];
@@ -214,12 +217,30 @@ impl<'a> UsedNames<'a> {
 pub fn check_instructions<'a>(template: &Template<'a, 'a>) -> Result<(), Mistake> {
     let all = &get_compiled_template(template).instructions;
     let mut offset = 0;
+    // An operand of these instructions may come from another one than their predecessor.
+    let mut jump_targets = BTreeSet::new();
     for (at, instruction) in (0..u32::MAX).map_while(|at| Some((at, all.get(at)?))) {
         offset = all.get_span(at).map_or(offset, |span| span.start_offset as usize);
         let problem = match instruction {
             Instruction::BuildList(Some(_)) | Instruction::BuildTuple(_) | Instruction::BuildMap(_) => {
                 "a list can have only fixed texts and numbers"
             }
+            Instruction::Jump(to) | Instruction::JumpIfFalseOrPop(to) | Instruction::JumpIfTrueOrPop(to) => {
+                jump_targets.insert(*to);
+                continue;
+            }
+            Instruction::GetItem if jump_targets.contains(&at) || !is_fixed_key(all.get(at.saturating_sub(1))) => {
+                "`[…]` takes a fixed text or a small number: use `|last` or `|skip(n)|first`"
+            }
+            // These are the output of other templates, which can have megabytes.
+            Instruction::Lookup("main" | "sections") if !prints_or_tests(all.get(at + 1)) => {
+                "`main` and `sections` can only be printed, or tested alone with `if`"
+            }
+            Instruction::Lookup("page") => match all.get(at + 1) {
+                Some(Instruction::GetAttr(member)) if *member != "body" || prints_or_tests(all.get(at + 2)) => continue,
+                next if prints_or_tests(next) => continue,
+                _ => "`page` and `page.body` can only be printed, or tested alone with `if`",
+            },
             Instruction::Slice => "themes have no slices: use `|skip(n)` and `|take(n)`",
             Instruction::In => "`in` is only for loops: use `|contains(value)`",
             Instruction::CompareAndPreserve(_) => "compare two values at a time, and join the results with `and`",
@@ -231,4 +252,16 @@ pub fn check_instructions<'a>(template: &Template<'a, 'a>) -> Result<(), Mistake
         return Err((offset, problem.to_owned()));
     }
     Ok(())
+}
+
+fn is_fixed_key(instruction: Option<&Instruction<'_>>) -> bool {
+    let Some(Instruction::LoadConst(key)) = instruction else { return false };
+    key.as_str().is_some() || key.as_usize().is_some_and(|index| index <= INDEX_MAX)
+}
+
+fn prints_or_tests(instruction: Option<&Instruction<'_>>) -> bool {
+    matches!(
+        instruction,
+        Some(Instruction::Emit | Instruction::Not | Instruction::JumpIfFalse(_) | Instruction::JumpIfFalseOrPop(_))
+    )
 }

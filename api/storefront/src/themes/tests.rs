@@ -50,6 +50,8 @@ fn templates_escape_texts_and_join_lines() {
         ("\u{feff}<p\r\n  id=a>\r\n\r\n  <b>one\n  two</b>\n", "<p id=a><b>one two</b>"),
         ("{% for one in tiles|skip(2)|take(2) %}{{ one.stock|times(10)|plus(1) }} {% endfor %}", "21 31 "),
         ("{{ ['a', 'b']|contains('b') }} {{ title|contains('b') }}", "true false"),
+        ("{{ 'aB'|upper }} {{ 'aB'|lower }} {{ 'aB'|capitalize }}{{ none|upper }}", "AB ab Ab"),
+        ("{% if sections %}{{ sections }}{% endif %}{{ (none or tiles)[1]['stock'] }}", "1"),
     ] {
         assert_eq!(result_of(source), expected);
     }
@@ -60,6 +62,7 @@ fn a_mistake_has_its_position_and_advice() {
     let long_tag = format!("{{{{ 1{} }}}}", " - 1".repeat(5_000));
     let long_chain = format!("{{% if 1 %}}{}", "{% elif 1 %}".repeat(4_000));
     let long_line = format!("{}{{{{ ?", "a".repeat(70_000));
+    let long_result = format!("{{{{ t('{0}', a='{0}') }}}}", "{a}".repeat(100));
     let deep = "{% if 1 %}".repeat(5_000);
     for (source, expected) in [
         ("<p>\n\n  茶 {{ prodct.title }}", "line 3, column 8: unknown variable `prodct`: did you mean `product`?"),
@@ -82,6 +85,13 @@ fn a_mistake_has_its_position_and_advice() {
         ("{% set a %}{{ a }}{{ a }}{% endset %}", "unknown statement `endset`"),
         ("{% macro a() %}{% endmacro %}", "unknown statement"),
         ("{% for a in tiles %}{{ loop.changed(loop) }}{% endfor %}", "no methods"),
+        ("{{ tiles|capitalize }}", "cannot be printed"),
+        ("{{ title[-1] }}", "a small number"),
+        ("{{ title[title|length or 0] }}", "a small number"),
+        ("{% set a = main %}", "can only be printed"),
+        ("{{ page.body == title }}", "can only be printed"),
+        ("{{ page['body'] }}", "can only be printed"),
+        (long_result.as_str(), "split the text"),
         ("{% include 'a.html' %}", "recursion"),
         ("{% for a in title %}{{ title }}{% endfor %}", "too many steps"),
         (long_tag.as_str(), "split it"),
@@ -95,9 +105,15 @@ fn a_mistake_has_its_position_and_advice() {
 }
 
 #[test]
-fn a_filter_that_prints_a_list_uses_up_steps() {
-    let result = result_of("{% for a in title if tiles|capitalize %}{% endfor %}");
-    assert!(result.contains("too many steps"), "{result}");
+fn calls_use_up_steps_for_what_they_read() {
+    let repeated = |call: &str| {
+        result_of(&["{% for a in '", &"a".repeat(10_000), "' %}{% set b = ", call, " %}{% endfor %}"].concat())
+    };
+    assert_eq!(repeated("tiles|first"), "");
+
+    for call in ["tiles|skip(24)", "tiles|contains(1)", &format!("t('{}', a='')", "{a}".repeat(60))] {
+        assert!(repeated(call).contains("too many steps"), "{call}");
+    }
 }
 
 struct Dice(u64);
@@ -113,7 +129,7 @@ impl Dice {
         const LEAVES: &str = "a;b;tiles;title;loop;none;0;-1;3;1e308;-9223372036854775808;'茶';[];[1,'a'];{'a':1};\
             170141183460469231731687303715884105728;340282366920938463463374607431768211455";
         const EXPRESSIONS: &str = "E;E;(E - E);(E // E);(E % E);(E / E);(-E);(E == E);(E < E);(E or E);(not E);\
-            (E if E else E);(E)[E];(E).title;(E).revindex0;(E is odd);E|upper;E|capitalize;E|first;E|last;E|length;\
+            (E if E else E);(E)[E];(E)[3];(E).title;(E).revindex0;(E is odd);E|upper;E|capitalize;E|first;E|last;E|length;\
             E|take(E);E|skip(E);E|plus(E);E|times(E);E|contains(E);E|first(a=E);[E,E];t(E);t('{n} a|{n} b', n=E);url(E);asset(E)";
         const STATEMENTS: &str = "SS;SSS;{{ E }};\n<p>;{% set a = E %}S;{% set b = E %}S;{% set a, b = E %};\
             {% if E %}S{% else %}S{% endif %};{% for a in E %}S{% endfor %};{% for b in title if E %}S{% endfor %};\

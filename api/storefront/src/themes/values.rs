@@ -3,11 +3,14 @@
 use agora_domain::fields::{FieldType, FieldValue};
 use maud::Markup;
 use minijinja::{
-    AutoEscape, Environment, Error, ErrorKind, Output, UndefinedBehavior, Value, context, value::ValueKind,
+    AutoEscape, Environment, Error, ErrorKind, Output, State, UndefinedBehavior, Value, context, filters,
+    value::{StringInput, ValueKind},
 };
 
 /// Allows about eight levels of `include`.
 const RECURSION_MAX: usize = 100;
+
+type CaseFilter = fn(StringInput<'_>) -> Value;
 
 /// Returns finished HTML, which is printed unchanged.
 pub fn part(markup: Markup) -> Value {
@@ -51,19 +54,40 @@ pub fn environment(escapes_apostrophes: bool) -> Environment<'static> {
 
     environment.add_filter("plus", |left: i64, right: i64| left.saturating_add(right));
     environment.add_filter("times", |left: i64, right: i64| left.saturating_mul(right));
-    environment.add_filter("take", |list: Value, count: usize| items(&list, 0, count));
-    environment.add_filter("skip", |list: Value, count: usize| items(&list, count, usize::MAX));
-    environment.add_filter("contains", |whole: Value, part: Value| match whole.as_str() {
-        Some(text) => part.as_str().is_some_and(|part| text.contains(part)),
-        None => part.as_object().is_none() && whole.try_iter().is_ok_and(|mut all| all.any(|item| item == part)),
-    });
+    environment.add_filter("take", |state: &State<'_, '_>, list: Value, count: usize| items(state, &list, 0, count));
+    environment
+        .add_filter("skip", |state: &State<'_, '_>, list: Value, count: usize| items(state, &list, count, usize::MAX));
+    environment.add_filter("contains", contains);
+
+    // The built-in filters would first write a whole list as text, for hardly any fuel.
+    let cases: [(&str, CaseFilter); 3] =
+        [("capitalize", filters::capitalize), ("lower", filters::lower), ("upper", filters::upper)];
+    for (name, change) in cases {
+        environment.add_filter(name, move |state: &State<'_, '_>, text: Value| -> Result<Value, Error> {
+            match text.kind() {
+                ValueKind::String => Ok(change(StringInput::new(state, &text)?)),
+                _ => Ok(text),
+            }
+        });
+    }
     environment
 }
 
-fn items(list: &Value, skipped: usize, count: usize) -> Result<Value, Error> {
+fn contains(state: &State<'_, '_>, whole: &Value, part: &Value) -> Result<bool, Error> {
+    if let Some(text) = whole.as_str() {
+        return Ok(part.as_str().is_some_and(|part| text.contains(part)));
+    }
+
+    state.consume_fuel(whole.len().unwrap_or(0) as u64)?;
+    Ok(part.as_object().is_none() && whole.try_iter().is_ok_and(|mut all| all.any(|item| item == *part)))
+}
+
+fn items(state: &State<'_, '_>, list: &Value, skipped: usize, count: usize) -> Result<Value, Error> {
     if list.kind() == ValueKind::String {
         return Err(invalid("`take` and `skip` need a list"));
     }
+
+    state.consume_fuel(list.len().unwrap_or(0).min(skipped) as u64)?;
     Ok(list.try_iter()?.skip(skipped).take(count).collect())
 }
 
