@@ -1,11 +1,11 @@
 //! What the console, the storefront and the API reference have in common: files that are embedded in
 //! the program, and the headers of everything that a browser shows.
 
-use std::{collections::BTreeMap, io::Write, ops::Range};
+use std::{collections::BTreeMap, io::Write, ops::Range, sync::Mutex};
 
 use axum::{body::Body, response::Response};
 use bytes::Bytes;
-use flate2::{Compression, write::GzEncoder};
+use flate2::{Compression, Crc, write::DeflateEncoder};
 use http::{
     HeaderMap, HeaderValue, Method, StatusCode,
     header::{
@@ -20,6 +20,11 @@ use crate::response::{problem::ApiResult, reply::Reply};
 const PACKED_BYTES: Range<usize> = 1_024..256 * 1_024;
 /// Maximum length of a host name with its port, in bytes.
 const HOST_BYTES_MAX: usize = 260;
+/// The beginning of a gzip file without a name or a time (RFC 1952).
+const GZIP_HEADER: [u8; 10] = [0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff];
+
+/// Spares each response the allocation of an encoder's large tables.
+static SPARE_FAST_ENCODER: Mutex<Option<DeflateEncoder<Vec<u8>>>> = Mutex::new(None);
 
 /// Browsers may load and connect to nothing but this node, and no other site may embed a page.
 /// `console/tools/serve.mjs` sends the same policy.
@@ -182,8 +187,22 @@ pub(crate) async fn pack(result: ApiResult<Reply>) -> ApiResult<Reply> {
 }
 
 fn gzip(text: &str, level: Compression) -> Option<Vec<u8>> {
-    let mut encoder = GzEncoder::new(Vec::with_capacity(text.len() / 4), level);
-    encoder.write_all(text.as_bytes()).and_then(|()| encoder.finish()).ok()
+    let is_fast = level == Compression::fast();
+    let spare = if is_fast { SPARE_FAST_ENCODER.lock().ok()?.take() } else { None };
+    let mut encoder = spare.unwrap_or_else(|| DeflateEncoder::new(Vec::new(), level));
+
+    encoder.get_mut().extend_from_slice(&GZIP_HEADER);
+    encoder.write_all(text.as_bytes()).ok()?;
+    let mut packed = encoder.reset(Vec::new()).ok()?;
+    if is_fast {
+        SPARE_FAST_ENCODER.lock().ok()?.get_or_insert(encoder);
+    }
+
+    let mut checksum = Crc::new();
+    checksum.update(text.as_bytes());
+    packed.extend_from_slice(&checksum.sum().to_le_bytes());
+    packed.extend_from_slice(&checksum.amount().to_le_bytes());
+    Some(packed)
 }
 
 /// Returns a response with the headers that all have.
@@ -248,4 +267,19 @@ pub fn shop_address(headers: &HeaderMap) -> Option<String> {
         && host.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-.:[]_".contains(&byte));
     let is_secure = headers.get("x-forwarded-proto").is_some_and(|scheme| scheme == "https");
     is_valid.then(|| format!("{}://{host}", if is_secure { "https" } else { "http" }))
+}
+
+#[cfg(test)]
+mod tests {
+    use flate2::read::GzDecoder;
+
+    use super::*;
+
+    #[test]
+    fn a_reused_encoder_keeps_nothing_of_the_previous_text() {
+        for text in ["green tea ".repeat(10_000), "green tea 茶".to_owned(), String::new()] {
+            let packed = gzip(&text, Compression::fast()).unwrap();
+            assert_eq!(std::io::read_to_string(GzDecoder::new(packed.as_slice())).unwrap(), text);
+        }
+    }
 }

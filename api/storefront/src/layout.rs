@@ -188,6 +188,7 @@ pub fn page(visit: &Visit, shop: &ShopFrame, head: &PageHead, main: &Markup) -> 
     let own = &shop.own;
     let logo = own.look.as_ref().and_then(|look| look.logo.as_ref());
     let path = head.is_listed.then_some(head.path.as_str());
+    let may_show_categories = own.header_menu.is_empty() || visit.theme.own().is_some();
     let variables = context! {
         head => part(meta(visit, shop, head)),
         body_attributes => body_attributes(visit, shop),
@@ -195,7 +196,7 @@ pub fn page(visit: &Visit, shop: &ShopFrame, head: &PageHead, main: &Markup) -> 
         announcement => own.announcement.as_ref().map(|link| link.value(visit, None, None)),
         logo => logo.map(|file| context! { url => logo_path(file), width => file.width, height => file.height }),
         header_menu => Variable::from_iter(own.header_menu.iter().map(|link| link.value(visit, path, head.category))),
-        categories => category_links(visit, &shop.categories, head.category),
+        categories => may_show_categories.then(|| category_links(visit, &shop.categories, head.category)),
         search_form => part(search_form(visit, head)),
         language_menu => part(language_choice(visit)),
         main => part(main),
