@@ -88,7 +88,7 @@ async fn buyers_of_a_closed_shop_reach_their_orders_and_the_legal_pages() {
     }
     bench.write(change(json!({"mode": "COMING_SOON"}))).await.expect(200);
 
-    for path in ["/pages/privacy", "/account", &format!("/o/{order_no}")] {
+    for path in ["/pages/privacy", "/account", "/checkout/thanks", &format!("/o/{order_no}")] {
         let (got, html) = visit(&bench, path, "").await;
         assert!(got.status == 200 && !html.contains("Opening soon") && !html.contains("Oolong"), "{html}");
     }

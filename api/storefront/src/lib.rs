@@ -416,7 +416,11 @@ fn make_or_gate(
     let shop = gate::frame(rows)?;
     let shown = match kind {
         StorePage::Buying(
-            which @ (BuyingPage::Order | BuyingPage::Account | BuyingPage::Agent | BuyingPage::Withdrawal),
+            which @ (BuyingPage::Order
+            | BuyingPage::Thanks
+            | BuyingPage::Account
+            | BuyingPage::Agent
+            | BuyingPage::Withdrawal),
         ) => {
             let (head, main) = buying::page(visit, which, rows)?;
             Some((head, maud::html! { (main) (own_words::for_scripts(visit)) (page::legal_data(visit, rows)?) }))
