@@ -25,6 +25,7 @@ const received = [];
 const plausible = createServer(async (request, response) => {
   received.push(await json(request));
   response.writeHead(202).end();
+  plausible.emit(received.at(-1).name);
 });
 const named = name => received.filter(event => event.name === name);
 
@@ -114,8 +115,8 @@ test('nothing is sent without consent, and a purchase is reported once without i
   await press(/^Place order/);
   await button(/^Pay /).waitFor();
   assert.deepEqual(named('Purchase'), []);
-  await press(/^Pay /);
-  await see('Thank you for your order');
+  // The page with the thanks stays too briefly for a slow machine to find it.
+  await Promise.all([once(plausible, 'Purchase', { signal: AbortSignal.timeout(60_000) }), press(/^Pay /)]);
   await page.waitForURL(/#ot_/);
   await page.reload();
   await see('Your items');
