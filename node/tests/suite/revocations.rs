@@ -174,3 +174,26 @@ fn a_restore_keeps_prior_prices_and_the_right_under_which_an_order_was_placed() 
     shop.call("POST", &format!("{order}/confirm-revocation"), &json!({}));
     assert_eq!(shop.get(&order)["status"], "CANCELLED");
 }
+
+#[test]
+fn a_restore_keeps_the_published_theme_and_the_scripts() {
+    let shop = Shop::new();
+    let node = shop.start();
+    shop.call("PATCH", "/settings", &json!({"public_url": "https://shop.example"}));
+    shop.call("PUT", "/config/console", &json!({"console_url": "https://admin.example"}));
+    let theme = shop.call("POST", "/themes", &json!({"files": {"header.html": "Own header"}}));
+    shop.backup("create");
+
+    shop.call("POST", &format!("/themes/{}/publish", text(&theme, "id")), &json!({}));
+    shop.call("POST", "/scripts", &json!({"name": "Chat", "source": "run()"}));
+    let last = shop.call("PUT", "/config/css", &json!({"css": "a { color: teal }"}));
+    shop.wait_archived(&last);
+    node.stop(Signal::KILL);
+
+    shop.restore(&format!("--to {}", last["log_index"]));
+    let _node = shop.start();
+    let (_, page) = Client::connect(&shop.0.http).unwrap().request_with("GET", "/", "", "").unwrap();
+    for part in ["Own header", "/assets/scripts/", "/assets/own.css"] {
+        assert!(page.contains(part), "{part} is missing in {page}");
+    }
+}
