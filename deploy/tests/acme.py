@@ -3,7 +3,7 @@
 
     deploy/tests/acme.py target/debug/agora [FIRST_PORT]
 
-Needs Debian's package pebble, and ten free ports. The authority and its DNS server are on the loopback address.
+Needs Debian's packages pebble and curl, and ten free ports. The authority and its DNS server are on the loopback address.
 """
 
 import http.client
@@ -34,6 +34,7 @@ PEERS = FIRST + 3
 DIRECTORY, MANAGEMENT, DNS, DNS_MANAGEMENT = range(FIRST + 6, FIRST + 10)
 HOST = "127.0.0.1"
 NAMES = ["shop.test", "www.shop.test"]
+ADMIN = "admin.shop.test"
 NODES = [1, 2, 3]
 CERTIFICATE = "/cluster/certificate"
 SHORT_LIFETIME_S = 36
@@ -277,7 +278,8 @@ def a_node_restarts_alone_with_the_certificate() -> None:
             assert not re.search(b"PRIVATE KEY|key_pkcs8", file.read_bytes()), file
 
 
-def a_shop_of_run_needs_no_certificate_file() -> None:
+def a_shop_of_run_needs_no_certificate_file() -> list[str]:
+    """Returns the command that has started the shop."""
     kill("n1")
     kill("pebble")
     file = "one/shop.toml"
@@ -311,6 +313,45 @@ def a_shop_of_run_needs_no_certificate_file() -> None:
             assert stream.selected_alpn_protocol() == protocol
     assert get(http.client.HTTPConnection(HOST, plain), "/robots.txt")[0] == 308
     subprocess.run([AGORA, "cluster", "status", "--config", file], check=True)
+    return command
+
+
+def the_console_moves_to_a_name_that_is_added_later(command: list[str]) -> None:
+    port = PEERS + 1
+    printed = Path("one.log").read_text
+    assert "themes and scripts need a second name" in printed()
+    kill("one")
+    start("one", *command, f"--domain={ADMIN}:{port}")
+    until("the certificate with both names", lambda: get(connect(port, ADMIN), "/readyz")[0] == 200)
+
+    def send(name: str, method: str, path: str, body: Any = None, **more: str) -> http.client.HTTPResponse:
+        headers = {"Host": f"{name}:{port}", "Origin": f"https://{name}:{port}", "Content-Type": "application/json"}
+        headers |= {"Idempotency-Key": str(uuid.uuid4())} | ({"If-Match": "*"} if method == "PUT" else {})
+        connection = connect(port, name)
+        connection.request(method, path, body and json.dumps(body), headers | more)
+        return connection.getresponse()
+
+    key = tomllib.loads(Path("one/shop.toml").read_text())["keys"]["shop"]
+    ada = {"email": "ada@shop.test", "name": "Ada", "role": "OWNER"}
+    created = json.load(send(ADMIN, "POST", "/api/v2/staff", ada, Authorization=f"Bearer {key}"))
+    login = ("POST", "/api/v2/auth/login", {"email": ada["email"], "password": created["password"]})
+    token = json.load(send(ADMIN, *login))["access_token"]
+    origin = f"https://{ADMIN}:{port}"
+    moved = send(ADMIN, "PUT", "/api/v2/config/console", {"console_url": origin}, Authorization=f"Bearer {token}")
+    assert moved.status == 200, moved.read()
+
+    assert send(NAMES[0], *login).status == 401
+    assert send(ADMIN, *login).headers["Set-Cookie"].startswith("__Host-")
+    assert send(NAMES[0], "GET", "/console/").headers["Location"] == f"{origin}/console/"
+    assert send(ADMIN, "GET", "/cart").headers["Location"] == f"https://{NAMES[0]}:{port}/cart"
+
+    # Browsers use HTTP/2, which has no header `Host`.
+    curl = ["curl", "-sI", "--http2", "--noproxy", "*", "--cacert", "public.crt", "--resolve", f"{ADMIN}:{port}:{HOST}"]
+    assert subprocess.check_output([*curl, f"{origin}/console/"]).startswith(b"HTTP/2 200")
+
+    kill("one")
+    start("one", *command)
+    until("the warning about the missing name", lambda: f"staff sign in only at {origin}" in printed())
 
 
 def main() -> None:
@@ -329,7 +370,8 @@ def main() -> None:
     the_certificate_outlives_a_key(first)
     renewals_fail_no_request(first, balancer.server_port)
     a_node_restarts_alone_with_the_certificate()
-    a_shop_of_run_needs_no_certificate_file()
+    command = a_shop_of_run_needs_no_certificate_file()
+    the_console_moves_to_a_name_that_is_added_later(command)
     print("ACME works with pebble")
 
 
