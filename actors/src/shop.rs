@@ -9,7 +9,7 @@ use agora_apply::archive::SegmentStore;
 use agora_domain::{
     Account, Claim, Document, Order, OrderId, PAYMENTS_LEVEL, Quota, Rejection, Sku, Uid,
     buyers::Cart,
-    pricing::{RateQuestion, RuleStatus},
+    pricing::{RateAnswer, RateQuestion, RuleStatus},
     purchase::Purchase,
     shop::{GeneralSettings, MaintenancePlan},
 };
@@ -55,7 +55,7 @@ struct ShopParts {
     leader: Arc<Leader>,
     writes: Submitter,
     reads: FreshRows,
-    rates: RateCache,
+    rates: Arc<RateCache>,
 }
 
 impl Shop {
@@ -111,12 +111,13 @@ impl Shop {
             feed_archive: OnceLock::new(),
         });
         let leader = Arc::new(Leader::new(Arc::clone(&node)));
+        let rates = RateCache::serve(&node);
         desk.open(&leader);
         tokio::spawn(watch_reigns(Arc::clone(&node)));
         tokio::spawn(timers::run(Arc::clone(&leader)));
         stock_control::start(&leader);
         let (writes, reads) = (Submitter::new(Arc::clone(&leader)), FreshRows::new(Arc::clone(&node)));
-        Ok(Self { inner: Arc::new(ShopParts { node, leader, writes, reads, rates: RateCache::default() }) })
+        Ok(Self { inner: Arc::new(ShopParts { node, leader, writes, reads, rates }) })
     }
 
     /// Returns the Raft node: status, members, snapshots, counters, shutdown.
@@ -373,6 +374,11 @@ impl Shop {
     /// Returns the answers of apps that the quotes on this node use.
     pub fn rates(&self) -> &RateCache {
         &self.inner.rates
+    }
+
+    /// Returns the answer to a question that all nodes use. If there is none yet, `received` becomes it.
+    pub fn agreed_rate(&self, key: Uid, received: Option<RateAnswer>) -> BoxFuture<'_, Option<RateAnswer>> {
+        Box::pin(self.inner.rates.agree(&self.inner.node, key, received))
     }
 
     pub fn has_rate_apps(&self) -> bool {

@@ -80,7 +80,8 @@ async fn every_node_gets_a_picture(cluster: &SimCluster, uploader: NodeId) {
     }
 }
 
-/// Each node has received another fee. The simulation has no outside world, so they are put into the caches.
+/// Each node has received another fee, and all charge the leader's. The simulation has no outside world, so the fees
+/// are put into the caches.
 async fn a_retry_keeps_the_first_answer_of_an_app(cluster: &SimCluster) {
     let leader = Admin::new(Arc::new(cluster.clone())).wait_for_leader(TIMEOUT).await.unwrap();
     let first = leader % 3 + 1;
@@ -104,17 +105,26 @@ async fn a_retry_keeps_the_first_answer_of_an_app(cluster: &SimCluster) {
         is_about_tax: false,
         goods: serde_json::from_value(json!({"currency": "CNY", "to": to, "lines": [line]})).unwrap(),
     };
-    for node in cluster.nodes() {
-        let shop = cluster.machine(node).unwrap().shop().unwrap();
-        let rates = json!({"rates": [{"service": "A", "fee_minor": node, "currency": "CNY"}]});
-        shop.rates().put(question.key(), RateAnswer::Shipping(serde_json::from_value(rates).unwrap()), i64::MAX / 2);
-    }
+    let receive_fees = |base_minor: u64| {
+        for node in cluster.nodes() {
+            let shop = cluster.machine(node).unwrap().shop().unwrap();
+            let rates = json!({"rates": [{"service": "A", "fee_minor": base_minor + node, "currency": "CNY"}]});
+            let answer = RateAnswer::Shipping(serde_json::from_value(rates).unwrap());
+            shop.rates().put(question.key(), answer, i64::MAX / 2);
+        }
+    };
+    receive_fees(0);
+    until(cluster, second, "customers", |page| page["data"] != json!([])).await;
 
     let items = json!([{"sku_id": lamp["variants"][0]["sku_id"], "quantity": 1}]);
     let order = json!({"user_id": buyer["id"], "items": items, "address": to, "shipping_method_id": method["id"]});
+    let quote = send(cluster, second, Method::POST, "quotes", order.to_string()).await;
     let placed = create("orders", order.clone()).await;
-    assert_eq!(placed["totals"]["grand_total"]["amount"], 1_000 + first);
+    for bill in [&quote, &placed] {
+        assert_eq!(bill["totals"]["grand_total"]["amount"], 1_000 + leader);
+    }
 
+    receive_fees(100);
     cluster.act(Act::Kill(BTreeSet::from([leader]))).await.unwrap();
     assert_eq!(send(cluster, second, Method::POST, "orders", order.to_string()).await["totals"], placed["totals"]);
 }

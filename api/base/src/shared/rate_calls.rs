@@ -131,7 +131,22 @@ async fn ask(api: &ApiState, question: &RateQuestion) -> RateAnswer {
     })
 }
 
-/// Returns an answer to each question, from this node's cache or from the app.
+async fn find_or_ask(
+    api: &ApiState,
+    network: Option<IpAddr>,
+    key: Uid,
+    question: &RateQuestion,
+) -> ApiResult<RateAnswer> {
+    if let Some(known) = api.shop.agreed_rate(key, None).await {
+        return Ok(known);
+    }
+
+    api.limits.count_rate_call(network, PER_HOUR_MAX)?;
+    let received = ask(api, question).await;
+    Ok(api.shop.agreed_rate(key, Some(received)).await.unwrap_or(RateAnswer::Failed))
+}
+
+/// Returns an answer to each question, from the cache or from the app.
 ///
 /// # Errors
 /// 429 for a buyer who has caused too many calls. A fallback would let that buyer choose the cheaper fee.
@@ -140,24 +155,15 @@ pub(super) async fn answers(
     network: Option<IpAddr>,
     questions: Vec<RateQuestion>,
 ) -> ApiResult<RateAnswers> {
-    let mut known = RateAnswers::new();
-    let mut open = Vec::new();
-    for question in questions {
-        let key = question.key();
-        if let Some(answer) = api.shop.rates().get(key, api.shop.wall_ms()) {
-            known.insert(key, answer);
-        } else if !open.contains(&question) {
-            api.limits.count_rate_call(network, PER_HOUR_MAX)?;
-            open.push(question);
-        }
-    }
+    let distinct = BTreeMap::from_iter(questions.into_iter().map(|question| (question.key(), question)));
+    let distinct = Vec::from_iter(distinct);
 
-    for some in open.chunks(CALLS_MAX) {
-        let calls: Vec<_> = some.iter().map(|question| ask(api, question)).collect();
+    let mut known = RateAnswers::new();
+    for some in distinct.chunks(CALLS_MAX) {
+        let calls: Vec<_> = some.iter().map(|(key, question)| find_or_ask(api, network, *key, question)).collect();
         let answered = join_all(calls).await;
-        for (question, answer) in some.iter().zip(answered) {
-            api.shop.rates().put(question.key(), answer.clone(), api.shop.wall_ms());
-            known.insert(question.key(), answer);
+        for ((key, _), answer) in some.iter().zip(answered) {
+            known.insert(*key, answer?);
         }
     }
     Ok(known)
