@@ -16,8 +16,14 @@ use agora_domain::{
 use serde_json::json;
 
 use crate::{
-    checkout::{Checkout, Decided, FlowResult, Halt},
-    flows::{app_rates::with_answers, billing, order_steps::add_step, purchase::place, unpaid::payment_case},
+    checkout::{Checkout, Decided, FlowResult, Halt, Undecided},
+    flows::{
+        app_rates::{has_failed_app, with_answers},
+        billing,
+        order_steps::add_step,
+        purchase::place,
+        unpaid::payment_case,
+    },
     quote::{AppFee, Supply, not_offered},
     read::ReadView,
     refusals,
@@ -189,6 +195,7 @@ fn added_app_fee(
         [packed, &all[..]].map(|goods| supply.app_fee(shipping.method, goods, first.total.currency, first.address()))
     })?;
     match (before?, after?) {
+        (_, Some(AppFee::NotOffered)) if has_failed_app(checkout) => Err(Halt::Undecided(Undecided::RatesUnavailable)),
         (_, Some(AppFee::NotOffered)) => Err(Halt::Refuse(not_offered(shipping.method, first.address()), 0)),
         (Some(AppFee::Minor(before)), Some(AppFee::Minor(after))) => Ok(Some((after - before).max(0))),
         _ => Ok(None),

@@ -17,7 +17,9 @@ impl Call {
     /// # Errors
     /// Storage errors.
     pub async fn fetch_cart_rates(&self, cart: &Cart, view: ReadView) -> ApiResult<ReadView> {
-        if cart.destination.is_none() || !self.api.shop.has_rate_apps() || cart.check_orderable(true).is_err() {
+        // A copy of a shop can read carts, but must contact nobody.
+        let may_ask = cart.destination.is_some() && self.api.shop.has_rate_apps() && !self.api.config.backups.is_copy;
+        if !may_ask || cart.check_orderable(true).is_err() {
             return Ok(view);
         }
 

@@ -207,6 +207,30 @@ async fn an_order_keeps_its_rates_until_it_moves_or_grows() {
     rated.place(9, NEAR).await.problem(409, "NOT_DELIVERABLE");
 }
 
+#[tokio::test]
+async fn restocks_get_rates_and_an_outage_only_postpones_additions() {
+    let rated = RatedShop::start().await;
+    let RatedShop { shop, lamp, app, .. } = &rated;
+    let lamps = json!({"items": items(&[(lamp, 1)])});
+
+    let agent = json!({"customer_id": shop.bench.account(0).await});
+    let agent = text(&shop.bench.write(post("/api/v2/agents", agent)).await.expect(201)["id"]);
+    let path = format!("/api/v2/agents/{agent}/restocks");
+    let restock = merge([lamps.clone(), rated.sent_to(NEAR)]);
+    let quote = shop.bench.send(post(&format!("{path}/quote"), restock.clone())).await.expect(200);
+    let placed = shop.bench.write(post(&path, restock)).await.expect(201);
+    assert_eq!([sums(&quote), sums(&placed)], ["100000: 10500 + 1050"; 2]);
+    assert_eq!(rated.calls(), [1, 1]);
+
+    let paid = shop.buy(&[(lamp, 2)], rated.sent_to(NEAR)).await;
+    rated.use_app(json!({"on_failure": "REFUSE"})).await.expect(200);
+    app.answer("shipping.rates", |_: &Value| (500, json!({})));
+    shop.try_step(&paid, "lines:add", lamps).await.problem(503, "RATES_UNAVAILABLE");
+
+    shop.bench.archive_feed().await;
+    assert_eq!(shop.refund(&paid, 1, 1).await, (11_000, 0));
+}
+
 /// Reports: solidusio-contrib/solidus_easypost#42 (bought twice) and #117 (one label for two parcels).
 #[tokio::test]
 async fn an_app_issues_prints_tracks_and_cancels_the_labels_of_its_carriers() {
@@ -254,6 +278,26 @@ async fn a_slow_app_delays_one_order_and_not_its_retry() {
     assert_eq!(placed["rates_from"]["shipping"], "FALLBACK");
     assert_eq!(rated.shop.bench.write(request).await.expect(201)["order_no"], placed["order_no"]);
     assert_eq!(rated.calls(), [1, 0]);
+}
+
+#[tokio::test]
+async fn a_restored_copy_sends_no_address_to_an_app() {
+    let mut rated = RatedShop::start().await;
+    let bench = &rated.shop.bench;
+    bench.change_tax_policy(json!({"app": null})).await;
+    let new = json!({"lines": items(&[(&rated.lamp, 1)]), "destination": to(NEAR)["address"]});
+    let cart = bench.write(post("/api/v2/carts", new)).await.expect(201);
+    let path = format!("/api/v2/carts/{}", text(&cart["id"]));
+    bench.change_tax_policy(json!({"app": {"app_id": rated.app_id}})).await;
+
+    let state = bench.state.clone();
+    for (is_copy, tax_calls) in [(true, 0), (false, 1)] {
+        let mut config = ApiConfig::clone(&state.config);
+        config.backups.is_copy = is_copy;
+        rated.shop.bench.router = router(without_jobs(state.shop.clone(), config));
+        rated.shop.read(&path).await;
+        assert_eq!(rated.calls()[1], tax_calls);
+    }
 }
 
 #[tokio::test]
