@@ -1,8 +1,9 @@
-// Writes src/api.ts from the recorded OpenAPI document.
+// Writes src/api.ts from the OpenAPI document.
 
-import { writeFileSync } from 'node:fs';
-import { record } from '../console/tools/record.mjs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { namedTypes, type } from '../console/tools/schema-types.mjs';
+
+const record = JSON.parse(readFileSync(new URL('../record/openapi.json', import.meta.url), 'utf8'));
 
 const jsonOf = body => body?.content?.['application/json']?.schema;
 const bodyType = body => (jsonOf(body) ? type(jsonOf(body)) : 'Blob');

@@ -75,6 +75,6 @@ pub use agora_media::{
     worker::{PictureProgram, decode_picture},
 };
 pub use metrics::process::free_memory_bytes;
-pub use resources::{invented_event, limitable_endpoints, router, set_kinds, start};
+pub use resources::{document as openapi_document, invented_event, limitable_endpoints, router, set_kinds, start};
 pub use serve::{HttpListeners, serve};
 pub use smoke::invented_deliveries;

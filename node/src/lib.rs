@@ -12,6 +12,7 @@ mod cli;
 mod config;
 mod demo;
 mod diagnosis;
+mod examples;
 mod import;
 mod joining;
 mod logs;
@@ -82,6 +83,7 @@ fn run(command: CliCommand) -> anyhow::Result<()> {
         CliCommand::Import(args) => on_one_thread(import::run(&args)),
         CliCommand::Export(args) => on_one_thread(operation::export::run(&args)),
         CliCommand::Theme(command) => on_one_thread(theme_folder::run(&command)),
+        CliCommand::Examples { folder } => examples::write(&folder),
         CliCommand::Webhooks(command) => on_one_thread(webhooks::run(&command)),
         CliCommand::Owner(cli::OwnerCommand::ResetPassword(args)) => {
             on_one_thread(operation::owner::reset_password(&args))

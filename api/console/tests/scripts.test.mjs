@@ -14,7 +14,7 @@ import { PHONE, assertAccessible, context, dialog, open, page, signIn, visit } f
 import { PASSWORD, add, button, checkOut, expectFailures, fill, follow, newEmail, press, product, see } from './buyer.mjs';
 import { api, home, signInApi } from './shop.mjs';
 
-assert.ok(process.env.AGORA_KEY, 'set AGORA_KEY to the shop key');
+assert.ok(process.env.AGORA_KEY && process.env.AGORA_NODE, 'set AGORA_KEY to the shop key, and AGORA_NODE to the program');
 const asShop = (method, path, body) =>
   api(method, path, body, { authorization: `Bearer ${process.env.AGORA_KEY}`, 'if-match': '*' });
 const admin = home.replace('127.0.0.1', 'localhost');
@@ -183,11 +183,13 @@ test('each service gets a purchase in its own form, and loses its cookies', asyn
 });
 
 test('the packed SDK installs elsewhere, and its example shop sells to a customer', async running => {
-  const [sdk, tools] = ['../../sdk', '../node_modules/.bin'].map(path => fileURLToPath(new URL(path, import.meta.url)));
+  const sdk = `${folder}/kit/sdk`;
+  const tools = fileURLToPath(new URL('../node_modules/.bin', import.meta.url));
   const env = { ...process.env, PATH: `${tools}:${process.env.PATH}`, AGORA: home, PORT: 0 };
   const run = (cwd, program, ...words) => execFileSync(program, words, { cwd, env, encoding: 'utf8' }).trim();
+  run(folder, process.env.AGORA_NODE, 'examples', 'kit');
   const packed = run(sdk, 'npm', 'pack', '--silent', '--pack-destination', folder);
-  cpSync(`${sdk}/example`, folder, { recursive: true, filter: path => !/package(-lock)?\.json|node_modules/.test(path) });
+  cpSync(`${sdk}/example`, folder, { recursive: true });
   writeFileSync(`${folder}/package.json`, '{"type": "module"}');
   run(folder, 'npm', 'install', '--offline', '--no-audit', `./${packed}`);
   run(folder, 'tsc');

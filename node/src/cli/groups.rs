@@ -14,7 +14,7 @@ const GROUPS: [(&str, &[&str]); 6] = [
     ),
     ("After a loss", &["restore", "resume", "owner", "standby", "recover"]),
     ("Deeper checks", &["smoke", "audit", "verify", "actors", "support-bundle"]),
-    ("Try and develop", &["dev", "demo-data", "webhooks", "theme"]),
+    ("Try and develop", &["dev", "demo-data", "webhooks", "theme", "examples"]),
     ("Measure", &["rehearse", "bench"]),
 ];
 

@@ -129,6 +129,11 @@ pub enum CliCommand {
     /// Edit a theme of the storefront in a folder
     #[command(subcommand)]
     Theme(ThemeCommand),
+    /// Write the TypeScript SDK, an example shop and example apps to a folder
+    Examples {
+        /// A new or empty folder
+        folder: PathBuf,
+    },
     /// Let an owner who cannot sign in into the console again
     #[command(subcommand)]
     Owner(OwnerCommand),
