@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { createHmac } from 'node:crypto';
 import { once } from 'node:events';
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { json } from 'node:stream/consumers';
@@ -276,4 +276,21 @@ test('the SDK writes once, renews once, follows cursors and verifies signatures'
   assert.deepEqual(await verifyWebhook('whsec_YQ==', await signCallback('whsec_YQ==', '[]'), '[]'), []);
   await assert.rejects(verify(0, '[]'), /signature/);
   await assert.rejects(verify(600, '{}'), /too old/);
+});
+
+test('the receiver in the manual accepts only what the shop has signed', { timeout: 60_000 }, async running => {
+  const [, code] = readFileSync(new URL('../../docs/webhooks.md', import.meta.url), 'utf8').match(/```js\n(.*?)```/s);
+  const { id, secret } = await asShop('POST', '/webhooks', { name: 'Manual', url: home, types: ['inventory.stock.low'] });
+  running.after(() => asShop('DELETE', `/webhooks/${id}`));
+
+  const env = { ...process.env, WEBHOOK_SECRET: secret, PORT: 0 };
+  const receiver = spawn('node', ['--input-type=module', '--eval', code], { env });
+  running.after(() => receiver.kill());
+  await asShop('PATCH', `/webhooks/${id}`, { url: String(await once(receiver.stdout, 'data')).trim() });
+
+  // The second rotation ends the first secret.
+  for (const status of [204, 204, 401]) {
+    assert.equal((await asShop('POST', `/webhooks/${id}/ping`, {})).response.status, status);
+    await asShop('POST', `/webhooks/${id}/rotate-secret`, {});
+  }
 });
