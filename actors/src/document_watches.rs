@@ -30,13 +30,16 @@ impl DocumentWatches {
         DocumentWatch { watches: self, id, changes: sender.subscribe() }
     }
 
+    pub(crate) fn watch_kind(&self, kind: u16) -> DocumentWatch<'_> {
+        self.watch(id_of_kind(kind))
+    }
+
     /// Must be called after the changes are visible in the rows.
     pub(crate) fn applied(&self, changes: &[Change]) {
         let watched = self.watched.lock();
         for change in changes {
-            if let Change::Document(id, _) = change
-                && let Some((sender, _)) = watched.get(id)
-            {
+            let Change::Document(id, event) = change else { continue };
+            for (sender, _) in [*id, id_of_kind(event.kind())].iter().filter_map(|id| watched.get(id)) {
                 sender.send_replace(());
             }
         }
@@ -46,6 +49,11 @@ impl DocumentWatches {
     pub(crate) fn replaced(&self) {
         self.watched.lock().values().for_each(|(sender, _)| sender.send_replace(()));
     }
+}
+
+/// Returns an id that no document has.
+fn id_of_kind(kind: u16) -> Uid {
+    Uid(u128::MAX - u128::from(kind))
 }
 
 impl DocumentWatch<'_> {
@@ -76,10 +84,12 @@ mod tests {
     fn a_change_wakes_only_the_watches_of_its_document_and_none_is_left_behind() {
         let watches = DocumentWatches::default();
         let [first, second, other] = [1, 1, 2].map(|id| watches.watch(Uid(id)));
+        let kinds = [1, 2].map(|kind| watches.watch_kind(kind));
         drop(first);
         let event = DocumentEvent::Removed { kind: 1, version: 2, event_type: String::new() };
         watches.applied(&[Change::Document(Uid(1), Box::new(event))]);
         assert!(second.changes.has_changed().unwrap() && !other.changes.has_changed().unwrap());
+        assert_eq!(kinds.map(|kind| kind.changes.has_changed().unwrap()), [true, false]);
         watches.replaced();
         assert!(other.changes.has_changed().unwrap());
         drop((second, other));

@@ -149,6 +149,11 @@ impl Shop {
         self.inner.node.hosts.watches.watch(id)
     }
 
+    /// Watches all documents of a kind, also new ones.
+    pub fn watch_kind(&self, kind: u16) -> DocumentWatch<'_> {
+        self.inner.node.hosts.watches.watch_kind(kind)
+    }
+
     /// Returns the time of this node's clock, in milliseconds since the Unix epoch.
     pub fn wall_ms(&self) -> i64 {
         self.inner.node.world.clock.wall_ms()
