@@ -14,7 +14,9 @@ const expected = () => ({
   wechat: t('The trade bill with all transactions, as CSV or gzip.'),
   alipay: t('The trade bill, as the ZIP file that Alipay provides.'),
   stripe: t('The itemized report of balance changes, as CSV.'),
-  paypal: t('The result of PayPal’s transaction search, as JSON. The shop fetches it by itself.'),
+  paypal: t(
+    'The activity download in English or German, as CSV. Include the field “Transaction Event Code” and the days before and after.',
+  ),
 });
 
 /** @returns {Record<string, string>} */

@@ -17,7 +17,7 @@ pub enum StatementError {
     Damaged(String),
     #[error("the file has more than {max} {what}")]
     TooLarge { max: usize, what: &'static str },
-    #[error("the file does not name its time zone: export it with the column created_utc, or send time_zone")]
+    #[error("the file does not name its time zone: send time_zone, or export it from Stripe with created_utc")]
     TimeZoneRequired,
 }
 

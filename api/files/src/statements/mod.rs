@@ -6,6 +6,7 @@
 mod alipay;
 mod error;
 mod paypal;
+mod paypal_activity;
 mod rows;
 mod stripe;
 #[cfg(test)]
@@ -42,7 +43,7 @@ pub fn read_statement(bytes: &[u8], expected: &ExpectedStatement<'_>) -> Result<
         PaymentMethod::Wechat => (wechat::read, wechat::NEEDED),
         PaymentMethod::Alipay => (alipay::read, alipay::NEEDED),
         PaymentMethod::Stripe => (stripe::read, stripe::NEEDED),
-        PaymentMethod::Paypal => (paypal::read, paypal::NEEDED),
+        PaymentMethod::Paypal => (read_paypal, paypal::NEEDED),
         _ => return Err(StatementError::NoFiles),
     };
     let (mut statement, mut found) = (None, "not a known daily file");
@@ -57,6 +58,14 @@ pub fn read_statement(bytes: &[u8], expected: &ExpectedStatement<'_>) -> Result<
         }
     }
     statement.ok_or(StatementError::WrongFile { found, needed })
+}
+
+fn read_paypal(text: &str, expected: &ExpectedStatement<'_>) -> Result<Option<Statement>, StatementError> {
+    if text.trim_start().starts_with('{') {
+        paypal::read(text, expected)
+    } else {
+        paypal_activity::read(text, expected)
+    }
 }
 
 fn describe(text: &str) -> Option<&'static str> {

@@ -1,5 +1,4 @@
-//! The result of PayPal's transaction search. Unlike the downloads of its dashboard, it has codes for the
-//! types of transactions, and one format in every country.
+//! The result of PayPal's transaction search, and the meaning of its event codes.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +18,8 @@ use crate::{
     escape::shorten,
 };
 
-pub const NEEDED: &str = "the result of PayPal's transaction search for the day, as JSON";
+pub const NEEDED: &str =
+    "PayPal's activity download in English or German with the field Transaction Event Code, as CSV";
 /// Maximum size of one transaction, in bytes.
 const ROW_BYTES_MAX: usize = 65_536;
 /// Maximum number of characters of an id that a difference repeats.
@@ -46,18 +46,47 @@ pub fn read(text: &str, expected: &ExpectedStatement<'_>) -> Result<Option<State
         let at_ms = time.ok_or_else(damaged)?.as_millisecond();
 
         expected.check_day(&rows::day_of(at_ms))?;
-        add(&mut statement, info, gross, fee, at_ms)?;
+        let text = |name: &str| shorten(info[name].as_str().unwrap_or_default(), ID_CHARS_MAX);
+        let transaction = PaypalTransaction {
+            code: text("transaction_event_code"),
+            id: text("transaction_id"),
+            related_id: text("paypal_reference_id"),
+            invoice: text("invoice_id"),
+            custom: text("custom_field"),
+            is_denied: info["transaction_status"] == "D",
+            is_pending: info["transaction_status"] == "P",
+            gross,
+            fee,
+            at_ms,
+            line: None,
+        };
+        add(&mut statement, transaction)?;
     }
     Ok(Some(statement))
 }
 
-fn add(statement: &mut Statement, info: &Value, gross: Money, fee: Money, at_ms: i64) -> Result<(), StatementError> {
-    let text = |name: &str| shorten(info[name].as_str().unwrap_or_default(), ID_CHARS_MAX);
-    let charged = |debit: Money| Money::new(-debit.minor, debit.currency);
-    let is_denied = info["transaction_status"] == "D";
-    let is_received = gross.minor > 0 && info["transaction_status"] != "P";
+pub struct PaypalTransaction {
+    pub code: String,
+    pub id: String,
+    /// The payment of a refund or chargeback.
+    pub related_id: String,
+    pub invoice: String,
+    pub custom: String,
+    pub is_denied: bool,
+    pub is_pending: bool,
+    pub gross: Money,
+    /// Negative if PayPal has charged it.
+    pub fee: Money,
+    pub at_ms: i64,
+    pub line: Option<u64>,
+}
 
-    let kind = match text("transaction_event_code").as_str() {
+pub fn add(statement: &mut Statement, transaction: PaypalTransaction) -> Result<(), StatementError> {
+    let PaypalTransaction { code, is_denied, is_pending, gross, fee, at_ms, line, .. } = transaction;
+    let charged = |debit: Money| Money::new(-debit.minor, debit.currency);
+    let is_received = gross.minor > 0 && !is_pending;
+
+    let kind = match code.as_str() {
         _ if is_denied => return Ok(()),
         code if code.starts_with("T00") && is_received => TransferKind::Payment,
         code if code.starts_with("T01") || matches!(code, "T1108" | "T1109") => {
@@ -71,18 +100,18 @@ fn add(statement: &mut Statement, info: &Value, gross: Money, fee: Money, at_ms:
         _ => return Ok(()),
     };
 
-    let provider_ref = text("transaction_id");
-    let mut number = text("custom_field");
+    let provider_ref = transaction.id;
+    let mut number = transaction.custom;
     let mut reversal = None;
     if kind == TransferKind::Refund {
-        number = [text("invoice_id"), number].into_iter().find(|one| Refund::id_of(one).is_some()).unwrap_or_default();
-        let payment = text("paypal_reference_id");
+        number = [transaction.invoice, number].into_iter().find(|one| Refund::id_of(one).is_some()).unwrap_or_default();
+        let payment = transaction.related_id;
         reversal = Some(RowReversal { payment, provider_ref: provider_ref.clone(), status: ReversalStatus::Refunded });
     }
 
     let amount = Money::new(gross.minor.abs(), gross.currency);
     rows::add_fee(statement, charged(fee))?;
-    rows::add_row(statement, StatementRow { kind, number, provider_ref, amount, at_ms, line: None, reversal })
+    rows::add_row(statement, StatementRow { kind, number, provider_ref, amount, at_ms, line, reversal })
 }
 
 fn money(amount: &Value) -> Option<Money> {

@@ -94,6 +94,18 @@ impl StatementHeader {
     }
 }
 
+/// Returns the records below the header, for files that quote their cells.
+pub fn quoted_records<'a>(
+    text: &'a str,
+    header: &'a StatementHeader,
+) -> impl Iterator<Item = Result<Record, StatementError>> + 'a {
+    let is_data =
+        |record: &Record| record.line > header.line && !record.is_blank() && !header.columns.is_header(record);
+    let records =
+        Delimited::new(text.as_bytes(), header.delimiter).filter(move |record| record.as_ref().map_or(true, is_data));
+    records.map(|record| record.map_err(|_| StatementError::Incomplete("a quotation mark is never closed".into())))
+}
+
 /// Returns the lines with their numbers.
 pub fn lines(text: &str) -> impl Iterator<Item = (u64, &str)> {
     (1..).zip(text.lines().flat_map(|line| line.split('\r')))

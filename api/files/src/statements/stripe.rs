@@ -11,7 +11,6 @@ use super::{
 };
 use crate::{
     amount::{DecimalMark, Evidence},
-    delimited::{Delimited, Record},
     table::{Cells, ColumnIndex},
 };
 
@@ -42,7 +41,7 @@ pub fn read(text: &str, expected: &ExpectedStatement<'_>) -> Result<Option<State
     };
     let mark = decimal_mark(text, &header, &columns)?;
     let (mut statement, mut other_day) = (None, None);
-    for record in records(text, &header) {
+    for record in rows::quoted_records(text, &header) {
         let record = record?;
         let cells = header.cells(&record, &[columns.category, columns.currency, time])?;
         let at_ms = to_utc(rows::local_time(&cells, time)?);
@@ -57,22 +56,11 @@ pub fn read(text: &str, expected: &ExpectedStatement<'_>) -> Result<Option<State
     }
 }
 
-fn records<'a>(
-    text: &'a str,
-    header: &'a StatementHeader,
-) -> impl Iterator<Item = Result<Record, StatementError>> + 'a {
-    let is_data =
-        |record: &Record| record.line > header.line && !record.is_blank() && !header.columns.is_header(record);
-    let records =
-        Delimited::new(text.as_bytes(), header.delimiter).filter(move |record| record.as_ref().map_or(true, is_data));
-    records.map(|record| record.map_err(|_| StatementError::Incomplete("a quotation mark is never closed".into())))
-}
-
 /// Finds the decimal mark, which depends on a setting. Refuses amounts in cents, as other programs
 /// export them.
 fn decimal_mark(text: &str, header: &StatementHeader, columns: &StripeColumns) -> Result<DecimalMark, StatementError> {
     let (mut evidence, mut needs_decimals) = (Evidence::default(), false);
-    for record in records(text, header) {
+    for record in rows::quoted_records(text, header) {
         let record = record?;
         let cells = header.cells(&record, &columns.amounts)?;
         needs_decimals |= rows::currency(&cells, columns.currency)?.exponent() > 0;

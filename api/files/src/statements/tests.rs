@@ -1,6 +1,6 @@
 //! Each provider's file as it is downloaded, and the ways in which it can be the wrong one.
 
-use PaymentMethod::{Alipay, Stripe, Wechat};
+use PaymentMethod::{Alipay, Paypal, Stripe, Wechat};
 use agora_tables::ArchiveWriter;
 use encoding_rs::GBK;
 
@@ -30,7 +30,17 @@ txn_2,2026-11-20 15:59:59,cny,-20.00,0.00,-20.00,refund,p1,r1
 txn_3,2026-11-20 16:00:00,cny,-50.00,0.00,-50.00,payout,,
 txn_4,2026-11-20 16:00:00,cny,-0.08,0.00,-0.08,fee,,
 ";
-/// The content of all three files, with times in UTC.
+/// sheltermanager/asm3#826: the byte order mark hid a column. egh/ledger-autosync#34: thousands failed.
+const PAYPAL: &str = "\u{feff}\
+\"Date\",Time,TimeZone,Status,Currency,Gross,Net,Transaction ID,Reference Txn ID,Custom Number,Transaction Event Code,Balance Impact
+11/19/2026,15:59:59,PST,Completed,USD,7.00,6.50,A0,,p0,T0006,Credit
+11/19/2026,16:00:00,PST,Completed,USD,\"1,560.00\",\"1,491.06\",A1,,p1,T0006,Credit
+11/19/2026,16:00:00,PST,Completed,USD,\"1,560.00\",,A1,,p1,T0006,Memo
+11/20/2026,01:00:00,PST,Pending,USD,9.00,9.00,A2,,p2,T0006,Credit
+11/20/2026,02:00:00,PST,Completed,USD,-50.00,-50.00,A3,A1,p1,T0200,Debit
+11/20/2026,07:00:00,PST,Completed,USD,-20.00,-19.50,A4,A1,p1,T1107,Debit
+";
+/// The content of the first three files, with times in UTC.
 const CONTENT: &str = "Payment p1 100.00 CNY 0h; Refund r1 20.00 CNY 15h; 0.48 CNY";
 
 fn expected(provider: PaymentMethod) -> ExpectedStatement<'static> {
@@ -154,4 +164,32 @@ txn_2,adjustment,\"-6,10\",\"15,00\",\"-21,10\",eur,2026-11-20 09:00,,,p1";
 fn a_row_of_stripe_without_its_source_cannot_be_booked() {
     let statement = read_statement(STRIPE.replace(",p1,r1", ",p1,").as_bytes(), &expected(Stripe)).unwrap();
     assert!(statement.rows.len() == 2 && statement.rows.iter().all(|row| row.reversal.is_none()), "{statement:?}");
+}
+
+#[test]
+fn paypals_download_is_read_in_the_format_of_its_country() {
+    let day = "Payment p1 1560.00 USD 0h; Refund  20.00 USD 15h; 68.44 USD";
+    check(Paypal, PAYPAL, day);
+    check(Paypal, PAYPAL.replace("11/20", "20/11").replace("11/19", "19/11"), day);
+    let refund = read_statement(PAYPAL.as_bytes(), &expected(Paypal)).unwrap().rows.remove(1);
+    assert_eq!(refund.reversal.unwrap().payment, "A1");
+
+    // OCA/bank-statement-import#7: German files failed.
+    let german = "\
+Datum;Uhrzeit;Zeitzone;Status;Währung;Brutto;Netto;Transaktionscode;Zugehöriger Transaktionscode;Zollnummer;Transaktionsereigniscode
+21.11.2026;00:30:00;CET;Abgeschlossen;EUR;3.100,55;3.000,00;A1;;p1;T0006";
+    check(Paypal, german, "Payment p1 3100.55 EUR 23h; 100.55 EUR");
+
+    let march = ExpectedStatement { date: "2026-03-04", to_utc: Some(&|ms| ms + 8 * 3_600_000), ..expected(Paypal) };
+    for date in ["03/04", "04/03"] {
+        let file = PAYPAL.replace("11/19", "03/03").replace("11/20", date).replace("PST", "AKDT");
+        assert_eq!(content(file.as_bytes(), &march), day, "{date}");
+    }
+
+    // nicolettas-muggelbude/RechnungsFee#248: another report of PayPal was read as empty.
+    check(Paypal, PAYPAL.replace("Transaction Event Code", "Description"), "WRONG_FILE");
+    check(Paypal, PAYPAL.replace("PST", "CST"), "TIME_ZONE_REQUIRED");
+    check(Paypal, PAYPAL.replace("2026", "2025"), "WRONG_DAY");
+    check(Paypal, PAYPAL.replace("-19.50", "much"), "DAMAGED");
+    check(Paypal, PAYPAL.replace("07,Debit", ""), "INCOMPLETE");
 }

@@ -102,9 +102,10 @@ fn parameter(name: &str) -> Option<Value> {
         }
         "status_in" => parameters::statuses(&STATUSES),
         "status" => about(one_of(&["OPEN", "RESOLVED"]), "Selects by status."),
-        "time_zone" => {
-            parameters::like("Europe/Berlin", "The zone of the times in a file of Stripe that has no column in UTC.")
-        }
+        "time_zone" => parameters::like(
+            "Europe/Berlin",
+            "The zone of the times in a file of Stripe or PayPal that does not identify it.",
+        ),
         _ => return None,
     })
 }
