@@ -84,7 +84,7 @@ export function Due({ bank, transfers, cash, ...props }) {
   if ((order.manual && isFirst) || order.replaces) later.push(...manualMethods());
   const methods = [props.methods, ...later].filter(Boolean).join(' ');
   const own = isLikeTransfer(provider) ? ownMethod(provider) : {};
-  const details = own.instructions ?? bank ?? '';
+  const details = order.payment_instructions ?? own.instructions ?? bank ?? '';
   const iban = ibanIn(details);
   const transfer = html`
     <div class="transfer">

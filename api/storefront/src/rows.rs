@@ -348,8 +348,8 @@ impl StoreRows {
         for own in self.rows.own_methods()? {
             let shown = own.shown_in(language.tag());
             let is_offered = self.offers.rules.checkout.payment_methods.iter().any(|one| one.as_str() == shown.code);
-            options[&shown.code] =
-                json!({"label": shown.label, "instructions": shown.instructions, "offered": is_offered});
+            let instructions = if is_offered { shown.instructions.as_str() } else { "" };
+            options[&shown.code] = json!({"label": shown.label, "instructions": instructions, "offered": is_offered});
         }
         for method in PaymentMethod::ALL.into_iter().filter(|method| method.needs_account()) {
             let Some(document) = active_account(&self.rows, method)? else { continue };

@@ -26,7 +26,7 @@ pub struct OwnPaymentMethod {
     /// The name that buyers see.
     #[schemars(transform = form::name)]
     pub label: String,
-    /// Tells buyers how to pay. Anybody can read it.
+    /// Tells buyers how to pay. It is public while the checkout offers the method.
     #[schemars(length(max = TEXT_CHARS_MAX))]
     pub instructions: Option<String>,
     /// The app that collects the money. Without one, staff confirm it like a bank transfer.

@@ -1,7 +1,7 @@
 //! Own payment methods that staff confirm.
 
 use super::*;
-use crate::tests::mailbox::Mailbox;
+use crate::tests::{console::load, mailbox::Mailbox};
 
 const METHODS: &str = "/api/v2/payment-methods";
 
@@ -43,6 +43,16 @@ async fn a_manual_method_works_like_a_transfer_with_its_own_name_and_account() {
     bench.write(post(METHODS, counter)).await.expect(201);
     sale.start("manual_3").await;
     expect_instructions(&mut mailbox, "on Monday").await;
+
+    // Only its buyers read the instructions of a method that is no longer offered.
+    let offer = json!({"payment_methods": ["manual_1", "manual_2"]});
+    bench.write(ask(Method::PATCH, "/api/v2/config/checkout").json(&offer).header("if-match", "*")).await.expect(200);
+    let page = String::from_utf8(load(&bench, Method::GET, "/checkout", &[]).await.body.to_vec()).unwrap();
+    assert!(page.contains("1 Tea Street") && !page.contains("on Monday"), "{page}");
+    let own = bench.send(with(get(&format!("/api/v2/orders/{}", sale.order_no)), &token)).await.expect(200);
+    assert_eq!(own["payment_instructions"], "Come on Monday.");
+    let stranger = Guest::wanting(&bench, money(800)).await;
+    stranger.check_out(json!({"payment_provider": "manual_3"})).await.problem(409, "PAYMENT_METHOD_UNAVAILABLE");
 
     let step =
         |name: &str, code: &str| post(&format!("/api/v2/orders/{}/{name}", sale.order_no), json!({"provider": code}));

@@ -142,14 +142,25 @@ struct OrderExtras {
 fn show(call: &Call, order: &Order, rows: &ReadView, extras: OrderExtras) -> ApiResult<Reply> {
     let translated = buyer_language(call)?.map_or(Ok(None), |language| rows.translated_order(order, language))?;
     let order = translated.as_ref().unwrap_or(order);
-    // The customer's name and translations change without a new version of the order.
-    if !extras.has_customer && translated.is_none() && headers::has_already(&call.headers, order.version()) {
+    let instructions = payment_instructions(call, order, rows)?;
+    // The customer's name, translations and instructions change without a new version of the order.
+    let is_versioned = !extras.has_customer && translated.is_none() && instructions.is_none();
+    if is_versioned && headers::has_already(&call.headers, order.version()) {
         return Ok(Reply::not_modified(order.version()));
     }
     let mut body = described(call, order, rows, extras)?;
     body.add_email(order, rows, call.caller)?;
+    body.payment_instructions = instructions;
     body.add_carrier(order, &*call.api.shop.rules()?, call.caller);
     Ok(Reply::json(Success::Ok, &body).version(order.version()))
+}
+
+fn payment_instructions(call: &Call, order: &Order, rows: &ReadView) -> ApiResult<Option<String>> {
+    let awaited = order.payment_method().filter(|method| method.is_like_transfer() && order.amount_due().is_some());
+    let Some(own) = awaited.map_or(Ok(None), |method| rows.own_method(method))? else { return Ok(None) };
+
+    let language = buyer_language(call)?;
+    Ok(Some(own.shown_in(language.as_ref().map_or("", |language| language.tag())).instructions))
 }
 
 fn described<'a>(call: &'a Call, order: &'a Order, rows: &ReadView, extras: OrderExtras) -> ApiResult<OrderView<'a>> {

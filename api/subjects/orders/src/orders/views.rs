@@ -74,6 +74,9 @@ pub struct OrderView<'a> {
     allowed_transitions: Transitions,
     #[serde(skip_serializing_if = "Option::is_none")]
     payment_provider: Option<PaymentMethod>,
+    /// The present instructions of its manual payment method, while money is due. Only when one order is read.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) payment_instructions: Option<String>,
     /// When the order expires if it is unpaid.
     expire_time: Time,
     #[serde(flatten)]
@@ -266,6 +269,7 @@ impl<'a> OrderView<'a> {
             refund_status,
             allowed_transitions: Transitions(order.allowed_transitions()),
             payment_provider: order.payment_method(),
+            payment_instructions: None,
             expire_time: Time(order.expires_ms()),
             prices: match bill {
                 Some(bill) => OrderPrices::Billed(Box::new(BillView::with_taxes(
