@@ -14,6 +14,8 @@ use crate::{
 };
 
 const PROTOCOL_VERSION: u32 = 1;
+/// Maximum length of an id from the app, in bytes.
+const ID_BYTES_MAX: usize = 128;
 
 #[derive(Clone)]
 pub struct AppClient {
@@ -64,6 +66,18 @@ impl AppClient {
 /// Reads an answer. The error names the field that is wrong.
 pub fn read_answer<T: DeserializeOwned>(answer: &Value) -> Result<T, ProviderError> {
     parse(&answer.to_string())
+}
+
+pub(crate) fn wrong(fault: &str) -> ProviderError {
+    ProviderError::Refused(format!("the answer is wrong: {fault}"))
+}
+
+pub(crate) fn checked_id(field: &str, id: Option<String>) -> Result<Option<String>, ProviderError> {
+    let is_valid = |id: &str| (1..=ID_BYTES_MAX).contains(&id.len()) && !id.contains(char::is_control);
+    if id.as_deref().is_none_or(is_valid) {
+        return Ok(id);
+    }
+    Err(wrong(&format!("{field} must be one line of 1 to {ID_BYTES_MAX} bytes")))
 }
 
 fn parse<T: DeserializeOwned>(text: &str) -> Result<T, ProviderError> {

@@ -9,6 +9,7 @@ mod accounts;
 mod address_scope;
 mod alipay;
 mod app_client;
+mod app_statement;
 mod callback;
 mod carriers;
 mod cause;
@@ -37,6 +38,7 @@ pub use accounts::{connect, key_faults, key_fields};
 pub use address_scope::AddressScope;
 pub use alipay::ALIPAY_URL;
 pub use app_client::{AppClient, read_answer};
+pub use app_statement::{AppStatement, AppStatementRequest};
 pub use callback::{CallbackRefusal, ProviderNotice, callback_reply};
 pub use carriers::{
     AppLabelRequest, AppLabels, AppParcel, AppParcelLine, AppParcelNumber, AppScans, AppWaybill, CARRIER_LABELS_MAX,

@@ -8,24 +8,26 @@ use agora_domain::{
     Money,
     json_text::{money_object, optional_money},
     order::PaymentMethod,
-    payments::{PayerAction, PaymentReport, PaymentScene, RefundReport, ReversalReport},
+    payments::{PayerAction, PaymentReport, PaymentScene, RefundReport, ReversalReport, ReversalStatus},
     time::Timestamp,
 };
 use http::HeaderMap;
 use jiff::civil::Date;
+use parking_lot::Mutex;
 use reqwest::Url;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::{
-    app_client::{AppClient, read_answer},
+    app_client::{AppClient, checked_id, read_answer, wrong},
+    app_statement::request_day,
     callback::{CallbackRefusal, ProviderNotice},
     provider::{DayFile, PaymentProvider, ProviderCall, ProviderError, ProviderPayment, ProviderRefund},
 };
 
-/// Maximum length of an id from the app, in bytes.
-const ID_BYTES_MAX: usize = 128;
+/// Maximum number of reversals in one answer.
+const REVERSALS_MAX: usize = 100;
 const URL_BYTES_MAX: usize = 4_096;
 /// Maximum length of the text of a QR code, in bytes.
 const CODE_BYTES_MAX: usize = 1_000;
@@ -82,9 +84,52 @@ pub struct AppPaymentState {
     amount: Option<Money>,
     /// Tells staff why it has `FAILED`.
     reason: Option<String>,
+    /// With `PAID`: its disputes, and the refunds from the provider's dashboard. At most 100.
+    reversals: Option<Vec<AppReversal>>,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[schemars(extend("required" = ["reference", "status", "amount"]))]
+struct AppReversal {
+    /// The provider's id of the dispute or refund, of at most 128 bytes. It is booked once.
+    reference: String,
+    /// `REFUNDED` or `FAILED` for a refund. `INQUIRY`, `DISMISSED`, `OPEN`, `LOST` or `WON` for a dispute.
+    status: ReversalStatus,
+    /// The part of the payment that it concerns, without fees.
+    #[serde(with = "money_object")]
+    #[schemars(with = "Money")]
+    amount: Money,
+    /// Required if the shop has requested this refund, so that it does not count twice.
+    refund_no: Option<String>,
+    /// Tells staff why the buyer wants the money back.
+    reason: Option<String>,
+}
+
+impl AppReversal {
+    fn report(self, paid: Money) -> Result<ReversalReport, ProviderError> {
+        let is_part = self.amount.currency == paid.currency && (1..=paid.minor).contains(&self.amount.minor);
+        if !is_part || self.status == ReversalStatus::Suspected {
+            return Err(wrong(&format!("a reversal needs a definite status, and an amount of at most {paid}")));
+        }
+
+        let reference = checked_id("reference", Some(self.reference))?.unwrap_or_default();
+        Ok(ReversalReport {
+            reason: format!("{:.300}", self.reason.unwrap_or_default()),
+            refund_no: self.refund_no,
+            ..ReversalReport::new(reference, self.status, Some(self.amount))
+        })
+    }
 }
 
 impl AppPaymentState {
+    fn take_reversals(&mut self) -> Result<Vec<ReversalReport>, ProviderError> {
+        let Some((listed, paid)) = self.reversals.take().zip(self.amount) else { return Ok(Vec::new()) };
+        if listed.len() > REVERSALS_MAX {
+            return Err(wrong(&format!("a payment has at most {REVERSALS_MAX} reversals")));
+        }
+        listed.into_iter().map(|reversal| reversal.report(paid)).collect()
+    }
+
     /// The id of a transaction gets the method as a prefix, because two apps may both count from 1.
     pub fn report(self, method: PaymentMethod, is_new: bool, now_ms: i64) -> Result<PaymentReport, ProviderError> {
         Ok(match self.status {
@@ -172,18 +217,6 @@ impl AppRefundState {
     }
 }
 
-fn wrong(fault: &str) -> ProviderError {
-    ProviderError::Refused(format!("the answer is wrong: {fault}"))
-}
-
-fn checked_id(field: &str, id: Option<String>) -> Result<Option<String>, ProviderError> {
-    let is_valid = |id: &str| (1..=ID_BYTES_MAX).contains(&id.len()) && !id.contains(char::is_control);
-    if id.as_deref().is_none_or(is_valid) {
-        return Ok(id);
-    }
-    Err(wrong(&format!("{field} must be one line of 1 to {ID_BYTES_MAX} bytes")))
-}
-
 fn reason_of(given: Option<&str>) -> String {
     format!("the app reports: {:.300}", given.unwrap_or("no reason"))
 }
@@ -195,12 +228,19 @@ struct AppCallback {
 }
 
 pub struct PaymentApp {
-    pub client: AppClient,
-    pub method: PaymentMethod,
-    pub callback_url: Option<String>,
+    client: AppClient,
+    method: PaymentMethod,
+    callback_url: Option<String>,
+    /// The `pay_no` and the reversals of the latest answer.
+    latest: Mutex<Option<(String, Vec<ReversalReport>)>>,
 }
 
 impl PaymentApp {
+    /// Each task needs its own, because it remembers one answer.
+    pub fn new(client: AppClient, method: PaymentMethod, callback_url: Option<String>) -> Self {
+        Self { client, method, callback_url, latest: Mutex::default() }
+    }
+
     fn describe<'a>(&'a self, payment: &'a ProviderPayment) -> AppPayment<'a> {
         AppPayment {
             pay_no: &payment.pay_no,
@@ -223,8 +263,10 @@ impl PaymentApp {
         now_ms: i64,
     ) -> ProviderCall<'_, PaymentReport> {
         let data = json!(self.describe(payment));
+        let pay_no = payment.pay_no.clone();
         Box::pin(async move {
-            let state: AppPaymentState = read_answer(&self.client.call(call, data, now_ms).await?)?;
+            let mut state: AppPaymentState = read_answer(&self.client.call(call, data, now_ms).await?)?;
+            *self.latest.lock() = Some((pay_no, state.take_reversals()?));
             state.report(self.method, call == "payment.create", now_ms)
         })
     }
@@ -263,9 +305,11 @@ impl PaymentProvider for PaymentApp {
         self.for_refund("refund.query", refund, now_ms)
     }
 
-    /// Those of an app are recorded with `POST /payments/{pay_no}/reversals`.
-    fn reversals<'a>(&'a self, _: &'a ProviderPayment, _: i64) -> ProviderCall<'a, Vec<ReversalReport>> {
-        Box::pin(ready(Ok(Vec::new())))
+    /// Makes no call: the answer that the payment is paid has listed them.
+    fn reversals<'a>(&'a self, payment: &'a ProviderPayment, _: i64) -> ProviderCall<'a, Vec<ReversalReport>> {
+        let latest = self.latest.lock().take().filter(|(pay_no, _)| *pay_no == payment.pay_no);
+        let unknown = || ProviderError::Refused("the payment has not been queried".into());
+        Box::pin(ready(latest.map(|(_, reports)| reports).ok_or_else(unknown)))
     }
 
     fn verify_callback(
@@ -279,8 +323,8 @@ impl PaymentProvider for PaymentApp {
         refund_no.or(pay_no).map(ProviderNotice::ChangedAtApp).ok_or(CallbackRefusal::Malformed)
     }
 
-    fn day_file(&self, _: Date, _: i64) -> ProviderCall<'_, DayFile> {
-        Box::pin(ready(Ok(DayFile::NotOffered)))
+    fn day_file(&self, date: Date, now_ms: i64) -> ProviderCall<'_, DayFile> {
+        Box::pin(request_day(&self.client, self.method, date, now_ms))
     }
 
     fn check_keys(&self, _: i64) -> ProviderCall<'_, ()> {

@@ -10,7 +10,8 @@ use agora_domain::{
     address::Address,
     agents::{PayeeAccount, PayoutReport},
     payments::{
-        HuabeiPlan, Payer, Payment, PaymentReport, PaymentScene, Payout, RefundReport, ReversalReport, TransferScene,
+        HuabeiPlan, Payer, Payment, PaymentReport, PaymentScene, Payout, RefundReport, ReversalReport, Statement,
+        TransferScene,
     },
 };
 use futures_util::future::BoxFuture;
@@ -95,7 +96,7 @@ pub trait PaymentProvider: Send + Sync {
         Box::pin(ready(Ok(self.verify_callback(headers, body, now_ms))))
     }
 
-    /// Downloads the records of a day, which is in UTC at Stripe and PayPal, and in China time elsewhere.
+    /// Downloads the records of a day, which is in UTC at Stripe, PayPal and apps, and in China time elsewhere.
     fn day_file(&self, date: Date, now_ms: i64) -> ProviderCall<'_, DayFile>;
 
     /// Tests the keys with calls that move no money.
@@ -214,6 +215,8 @@ pub struct ProviderTransfer {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DayFile {
     Content(Vec<u8>),
+    /// An app has read the file of its provider.
+    Rows(Statement),
     /// No money moved on that day.
     Empty,
     NotReady,

@@ -19,6 +19,7 @@ pub enum AppCapability {
     ShippingRates,
     Tax,
     Labels,
+    Statements,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

@@ -144,8 +144,12 @@ impl PaymentMethod {
         Self::ALL.into_iter().filter(|method| method.lane().is_some())
     }
 
+    pub fn providers_and_apps() -> impl Iterator<Item = Self> {
+        Self::providers().chain(Self::apps())
+    }
+
     pub fn provider_named(name: &str) -> Option<Self> {
-        Self::providers().find(|method| method.as_str() == name)
+        Self::providers_and_apps().find(|method| method.as_str() == name)
     }
 
     /// Returns the feature level from which commands can name the method.

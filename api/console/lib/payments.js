@@ -16,7 +16,7 @@ export const RECONCILIATION_EVENTS = events('reconciliation', 'created changed c
 /** Methods that need an account at their provider. */
 export const PROVIDERS = ['wechat', 'alipay', 'stripe', 'paypal'];
 /** Methods for which the shop calls a provider. */
-export const ONLINE = [...PROVIDERS, 'mock'];
+const ONLINE = [...PROVIDERS, 'mock'];
 /** Whether staff receive and pay back the money themselves. */
 export const isManual = (/** @type {string | null | undefined} */ method) =>
   /^(bank_transfer|cash_on_delivery|manual_)/.test(method ?? '');

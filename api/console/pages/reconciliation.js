@@ -81,7 +81,7 @@ export default function ReconciliationPage({ id }) {
         <div class="stack">
           <${Differences} of=${day} />
           ${result ? html`<${Totals} of=${result} />` : status === 'RUNNING' && html`<${UnloadedCard} />`}
-          ${mayCompare && provider !== 'mock' && html`<${Upload} path=${path} provider=${provider} />`}
+          ${mayCompare && day.provider_account_id && html`<${Upload} path=${path} provider=${provider} />`}
         </div>
         <${Facts} of=${day} />
       </div>
@@ -106,7 +106,12 @@ function Verdict({ of: day }) {
           : t('No differences. The shop’s books match the provider’s.');
   const [tone, text, detail = day.last_error] = {
     RUNNING: [undefined, t('Comparing with the provider …')],
-    AWAITING_FILE: ['warn', t('The statement could not be downloaded yet. Wait for it, or upload it below.')],
+    AWAITING_FILE: [
+      'warn',
+      day.provider.startsWith('app_')
+        ? t('The app has not delivered the statement yet. The shop tries for three days.')
+        : t('The statement could not be downloaded yet. Wait for it, or upload it below.'),
+    ],
     FAILED: ['bad', t('The comparison failed. Compare again, or upload the statement.')],
     DIFFERENCES: ['bad', t('{n} difference needs your attention.|{n} differences need your attention.', { n })],
     MATCHED: [

@@ -3,12 +3,13 @@
 import { send, useList } from '../lib/api.js';
 import { money, number, today } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
-import { ONLINE, reconciliationStatuses } from '../lib/payments.js';
+import { isOnline, reconciliationStatuses } from '../lib/payments.js';
 import { go } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html, useState } from '../lib/ui.js';
 import { Button } from '../components/actions.js';
 import { statusBadge } from '../components/basic.js';
+import { paymentMethods } from '../components/choices.js';
 import { FormDialog } from '../components/dialog-form.js';
 import { Select, Text } from '../components/fields.js';
 import { Page } from '../components/page.js';
@@ -62,7 +63,7 @@ export default function Reconciliations() {
           { label: t('No open differences'), query: { status_in: 'MATCHED' } },
           { label: t('Day closed'), query: { status_in: 'CLOSED' } },
         ]}
-        filters=${[{ ...methodFilter(ONLINE), label: t('Provider') }]}
+        filters=${[{ ...methodFilter(Object.keys(paymentMethods()).filter(isOnline)), label: t('Provider') }]}
         columns=${columns()}
         empty=${
           html`<${Empty} icon="clipboard-check" title=${t('Nothing compared yet')}>
@@ -77,7 +78,11 @@ export default function Reconciliations() {
 
 /** @param {{ accounts: import('../types').ProviderAccount[], onClose: () => void }} props */
 function Start({ accounts, onClose }) {
-  const options = [...accounts.map(one => [one.id, `${methodName(one.provider)} · ${one.name}`]), ['mock', methodName('mock')]];
+  const apps = Object.keys(paymentMethods()).filter(method => method.startsWith('app_'));
+  const options = [
+    ...accounts.map(one => [one.id, `${methodName(one.provider)} · ${one.name}`]),
+    ...[...apps, 'mock'].map(method => [method, methodName(method)]),
+  ];
   const spans = [
     ['today', t('Today')],
     ['yesterday', t('Yesterday')],
@@ -86,7 +91,7 @@ function Start({ accounts, onClose }) {
   ];
   /** @param {Record<string, string>} values */
   const write = async ({ account, span, date }) => {
-    const { provider = 'mock', id } = accounts.find(one => one.id === account) ?? {};
+    const { provider = account, id } = accounts.find(one => one.id === account) ?? {};
     const covered = span === '1h' ? { window: span } : { date: span === 'day' ? date : span };
     go(`/reconciliations/${(await send('POST', '/reconciliations', { provider, provider_account_id: id, ...covered })).id}`);
   };

@@ -30,7 +30,7 @@ async function offerAndOrder(name) {
   await fill('Name', name);
   await press('Save');
   await row(name).getByRole('button', { name: 'Offer at checkout' }).click();
-  await row(name).getByText('Active').waitFor();
+  await row(name).getByText('Enabled').waitFor();
   await assertAccessible('/settings/apps');
 
   await add(await product());
@@ -51,12 +51,12 @@ async function startExample(running, env) {
   await once(app.stdout, 'data', { signal: AbortSignal.timeout(20_000) });
 }
 
-test('the example has at most 100 lines, passes the check, collects and refunds', async running => {
+test('the example has at most 100 lines, passes the check, collects, refunds and lists its day', async running => {
   assert.ok(readFileSync(EXAMPLE, 'utf8').split('\n').length <= 100);
   const free = createServer().listen(0, '127.0.0.1');
   await once(free, 'listening');
   const PORT = free.address().port;
-  free.close();
+  await once(free.close(), 'close');
 
   await openApps(running);
   // The app calls this address back.
@@ -68,6 +68,7 @@ test('the example has at most 100 lines, passes the check, collects and refunds'
   await fill('Name', `App ${run}`);
   await fill('URL', `http://127.0.0.1:${PORT}/`);
   await dialog().getByLabel('Payments', { exact: true }).check();
+  await dialog().getByLabel('Daily statements and fees').check();
   await press('Save');
   await startExample(running, { PORT, AGORA_APP_SECRET: await page.locator('.secret').textContent() });
   await press('I have copied it');
@@ -83,12 +84,16 @@ test('the example has at most 100 lines, passes the check, collects and refunds'
   await press('Pay without money');
   await page.waitForURL('**/o/**');
   expectFailures(new RegExp(`:${PORT}/pay/`));
-  const [{ pay_no }] = (await api('GET', `/payments?order_no=${path.split('/')[2]}`)).data;
+  const [{ pay_no, provider }] = (await api('GET', `/payments?order_no=${path.split('/')[2]}`)).data;
   assert.equal((await api('GET', `/payments/${pay_no}?wait=20s`)).status, 'CAPTURED');
 
   await api('POST', `${path}/cancel`, {});
   await see('This order is cancelled.');
   assert.equal((await api('GET', `/payments/${pay_no}`)).status, 'REFUNDED');
+
+  const { id } = await api('POST', '/reconciliations', { provider, date: 'today' });
+  await page.goto(`${home}/console/#/reconciliations/${id}`);
+  await see('No differences');
 });
 
 test('on a phone, a buyer reads how to pay by a manual method, and staff confirm it under its name', async running => {

@@ -1,4 +1,4 @@
-// A payment app for Agora. It plays the provider too, so it collects no money: replace the two maps and `payPage` with
+// A payment app for Agora. It plays the provider too, so it collects no money: replace the maps, `rows` and `payPage` with
 // calls to yours. See ../../docs/apps.md.
 //
 //   AGORA_APP_SECRET=whsec_… npx tsx app.mts
@@ -8,7 +8,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import { text } from 'node:stream/consumers';
 
 type Money = { amount: number; currency: string };
-type Payment = { pay_no: string; amount: Money; return_url: string | null; callback_url: string | null };
+type Payment = { pay_no: string; method: string; amount: Money; return_url: string | null; callback_url: string | null };
 type Refund = { refund_no: string; amount: Money; payment: Payment };
 
 const { AGORA_APP_SECRET, PORT = '8787' } = process.env;
@@ -17,7 +17,9 @@ const key = Buffer.from(AGORA_APP_SECRET.replace('whsec_', ''), 'base64');
 const origin = process.env.PUBLIC_URL ?? `http://127.0.0.1:${PORT}`;
 
 const payments = new Map<string, Payment & { status: 'OPEN' | 'PAID' | 'CLOSED' }>();
-const refunds = new Map<string, { status: 'SUCCEEDED' | 'FAILED'; amount: Money }>();
+const refunds = new Map<string, { status: 'SUCCEEDED'; amount: Money }>();
+const rows: { at: string; method: string; pay_no: string }[] = [];
+const list = ({ pay_no, method }: Payment, row: object) => rows.push({ at: new Date().toISOString(), method, pay_no, ...row });
 
 function stateOf({ pay_no }: Payment) {
   const { status = 'OPEN', amount } = payments.get(pay_no) ?? {};
@@ -25,7 +27,7 @@ function stateOf({ pay_no }: Payment) {
 }
 
 // Agora repeats calls, so each number has its effect once.
-const calls: Record<string, (data: Payment & Refund) => object | undefined> = {
+const calls: Record<string, (data: Payment & Refund & { date: string }) => object | undefined> = {
   'payment.create': payment => {
     if (!payments.has(payment.pay_no)) payments.set(payment.pay_no, { ...payment, status: 'OPEN' });
     return stateOf(payment);
@@ -37,11 +39,13 @@ const calls: Record<string, (data: Payment & Refund) => object | undefined> = {
   },
   'refund.create': ({ refund_no, amount, payment }) => {
     if (!payments.has(payment.pay_no)) throw new Error('unknown payment: FAILED would promise too much');
-    const status = stateOf(payment).status === 'PAID' ? 'SUCCEEDED' : 'FAILED';
-    if (!refunds.has(refund_no)) refunds.set(refund_no, { status, amount });
+    if (stateOf(payment).status !== 'PAID') return { status: 'FAILED' };
+    if (!refunds.has(refund_no)) list(payment, { kind: 'REFUND', reference: refund_no, refund_no, amount });
+    refunds.set(refund_no, { status: 'SUCCEEDED', amount });
     return refunds.get(refund_no);
   },
   'refund.query': ({ refund_no }) => refunds.get(refund_no),
+  'statement.list': day => ({ ready: true, rows: rows.filter(row => row.method === day.method && row.at.startsWith(day.date)) }),
 };
 
 const sign = (id: unknown, time: unknown, body: string) =>
@@ -70,6 +74,7 @@ async function payPage({ url = '', method }: IncomingMessage, response: ServerRe
   if (method !== 'POST') return response.writeHead(200, { 'content-type': 'text/html' }).end(form);
 
   payment.status = 'PAID';
+  list(payment, { kind: 'PAYMENT', reference: payment.pay_no, amount: payment.amount });
   await notify(payment);
   response.writeHead(303, { location: payment.return_url ?? url }).end();
 }

@@ -157,8 +157,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
 }
 
 fn lane_names() -> Vec<&'static str> {
-    PaymentMethod::providers()
-        .chain(PaymentMethod::apps())
+    PaymentMethod::providers_and_apps()
         .map(PaymentMethod::as_str)
         .chain(CarrierService::ALL.map(CarrierService::as_str))
         .chain([ShippingReport::LANE_NAME, CarrierService::App.as_str()])

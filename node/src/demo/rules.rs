@@ -35,7 +35,7 @@ pub async fn configure(client: &Client) -> anyhow::Result<()> {
     });
     client.patch("/api/v2/config/checkout", "demo-checkout", "*", &checkout).await?.success()?;
     // The app is disabled, so the demo calls no server.
-    let app = json!({"name": "Example Pay", "url": "https://localhost:8787/", "capabilities": ["PAYMENTS"], "status": "DISABLED"});
+    let app = json!({"name": "Example Pay", "url": "https://localhost:8787/", "capabilities": ["PAYMENTS", "STATEMENTS"], "status": "DISABLED"});
     let app_id = client.post("/api/v2/apps", "demo-payment-app", &app).await?.id()?;
     create(client, "payment-methods", &json!({"code": "app_1", "label": "Example Pay", "app_id": app_id})).await?;
     let cheque = json!({

@@ -197,3 +197,20 @@ fn a_restore_keeps_the_published_theme_and_the_scripts() {
         assert!(page.contains(part), "{part} is missing in {page}");
     }
 }
+
+#[test]
+fn a_restored_shop_starts_the_lane_of_its_payment_app() {
+    let shop = Shop::new();
+    let node = shop.start();
+    let app =
+        shop.call("POST", "/apps", &json!({"name": "Pay", "url": "https://localhost", "capabilities": ["PAYMENTS"]}));
+    shop.backup("create");
+
+    let method = shop.call("POST", "/payment-methods", &json!({"label": "Pay", "app_id": app["id"]}));
+    shop.wait_archived(&method);
+    node.stop(Signal::KILL);
+
+    shop.restore(&format!("--to {}", method["log_index"]));
+    let _node = shop.start();
+    wait_for("the lane", || shop.get("/lanes").to_string().contains("app_1"));
+}

@@ -68,7 +68,7 @@ pub struct Reconciliation {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(inline, description = "")]
 pub struct ReconciledPeriod {
-    #[schemars(with = "String", extend("enum" = Vec::from_iter(PaymentMethod::providers())))]
+    #[schemars(with = "String", extend("enum" = Vec::from_iter(PaymentMethod::providers_and_apps())))]
     pub provider: PaymentMethod,
     /// Null for a method that needs no account.
     pub provider_account_id: Option<DocumentId<ProviderAccount>>,

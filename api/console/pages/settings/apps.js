@@ -24,6 +24,7 @@ const PATH = '/apps';
 /** @returns {import('../../components/choices.js').Options} */
 const capabilities = () => [
   ['PAYMENTS', t('Payments')],
+  ['STATEMENTS', t('Daily statements and fees')],
   ['SHIPPING_RATES', t('Shipping rates')],
   ['TAX', t('Tax')],
   ['LABELS', t('Labels and tracking')],
@@ -154,7 +155,7 @@ function Editor({ of, onSecret, onClose }) {
           />
         `}
         <${Check}
-          ...${field('isActive', t('Active'))}
+          ...${field('isActive', t('Enabled'))}
           help=${t('A disabled app only completes and refunds its payments. It gives no rates, tax or labels.')}
         />
       `}

@@ -47,7 +47,7 @@ export function OwnMethods({ apps }) {
             ${one.code} · ${app?.name ?? t('You confirm the money')}
           </small>
         </span>
-        ${isOffered && app?.status !== 'DISABLED' && html`<${Badge} tone="good">${t('Active')}<//>`}
+        ${isOffered && app?.status !== 'DISABLED' && html`<${Badge} tone="good">${t('Enabled')}<//>`}
         ${canWrite && html`
           <span class="end line">
             ${isOffered === false && html`

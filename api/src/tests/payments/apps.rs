@@ -1,8 +1,10 @@
 //! Apps, and payments through one on loopback.
 
+use agora_api_payments::jobs::reconciliation::start_ended_days;
 use agora_fake_providers::FakeApp;
 
 use super::*;
+use crate::tests::reconciliations::world_at_dawn;
 
 struct AppShop {
     bench: Bench,
@@ -29,7 +31,12 @@ fn refunded(data: &Value) -> (u16, Value) {
 impl AppShop {
     /// Offers `app_1` and `app_2`. Every buyer has paid by the first query.
     async fn start() -> Self {
-        let bench = Bench::with(ApiConfig { webhooks_reach_private_networks: true, ..ApiConfig::default() }).await;
+        Self::in_world(World::real(Arc::new(MemDisk::new()))).await
+    }
+
+    async fn in_world(world: World) -> Self {
+        let config = ApiConfig { webhooks_reach_private_networks: true, ..ApiConfig::default() };
+        let bench = Bench::in_world(config, world).await;
         let app = FakeApp::start();
         let created = bench.write(new_app(&app.url())).await.expect(201);
         app.set_secret(&text(&created["secret"]));
@@ -110,6 +117,10 @@ async fn a_guest_pays_once_through_an_app_and_gets_a_refund_after_it_is_disabled
     reaches(bench, &pay_no, "REFUNDED").await;
     assert_eq!(shop.app.calls("refund.create")[0]["transaction_id"], pay_no);
 
+    let buyer = text(&bench.send(get(&format!("/api/v2/orders/{}", sale.order_no))).await.expect(200)["user_id"]);
+    let erasure = bench.write(post(&format!("/api/v2/customers/{buyer}/erase"), json!({}))).await.expect(202);
+    bench.until(&format!("/api/v2/erasures/{}", text(&erasure["id"])), |erasure| erasure["status"] != "RUNNING").await;
+
     // mollie/PrestaShop#249: the callback after a refund marked a cancelled order as paid.
     shop.notify(&pay_no).await.expect(200);
     assert_eq!(bench.books().await, json!({}));
@@ -183,7 +194,11 @@ async fn late_reports_of_an_app_lose_no_money() {
 
     // VivaPayments/API#2486: goods were delivered although the provider had reversed their payment.
     let reversal = json!({"provider_ref": "dispute-1", "status": "LOST"});
-    bench.write(post(&format!("{}/reversals", path(&second)), reversal)).await.expect(200);
+    let report = post(&format!("{}/reversals", path(&second)), reversal);
+    let key = post("/api/v2/api-keys", json!({"name": "Other app", "permissions": ["payments:write"]}));
+    let key = text(&bench.write(key).await.expect(201)["secret"]);
+    bench.write(with(report.clone(), &key)).await.expect(403);
+    bench.write(report).await.expect(200);
     assert_ne!(sale.status().await, "PAID");
     assert_eq!(collected(bench).await, 0);
 }
@@ -252,4 +267,104 @@ async fn a_check_explains_wrong_answers_and_passes_with_both_secrets_of_a_rotati
     // Saving connects to nothing.
     bench.write(new_app("http://pay.example/")).await.expect(400);
     Bench::start().await.write(new_app(&careless.url().replace("http:", "https:"))).await.expect(400);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_reversals_in_an_answer_are_booked_once() {
+    let shop = AppShop::start().await;
+    let bench = &shop.bench;
+    let sale = Sale::of(bench, 4_900).await;
+    let pay_no = sale.start("app_1").await;
+    let reports = async |reversal: Value| {
+        let answer = json!({"status": "PAID", "transaction_id": "1", "amount": money(4_900), "reversals": [reversal]});
+        shop.answers("payment.query", answer);
+        (shop.notify(&pay_no).await.status, collected(bench).await)
+    };
+
+    // The first arrives before the shop knows of the payment.
+    for (reference, status, minor, expected) in [
+        ("re_1", "REFUNDED", 400, (200, 4_500)),
+        ("re_1", "REFUNDED", 400, (200, 4_500)),
+        ("re_2", "REFUNDED", 4_901, (502, 4_500)),
+        ("re_2", "REFUNDED", 0, (502, 4_500)),
+        ("", "REFUNDED", 100, (502, 4_500)),
+        ("dp_1", "OPEN", 1_000, (200, 3_500)),
+        ("dp_1", "WON", 1_000, (200, 4_500)),
+        ("dp_1", "OPEN", 1_000, (200, 4_500)),
+    ] {
+        let reversal = json!({"reference": reference, "status": status, "amount": money(minor)});
+        assert_eq!(reports(reversal).await, expected, "{reference} {status}");
+    }
+
+    shop.answers("refund.create", json!({"status": "SUCCEEDED", "amount": money(500), "reference": "re_3"}));
+    let own = refund(&sale, json!({"amount": money(500)})).await;
+    let number = bench.until(&own, |own| own["status"] == "SUCCEEDED").await["payouts"][0]["refund_no"].take();
+    for number in [number, Value::Null] {
+        let own = json!({"reference": "re_3", "status": "REFUNDED", "amount": money(500), "refund_no": number});
+        assert_eq!(reports(own).await, (200, 4_000));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_day_of_an_app_is_compared_and_its_fees_are_posted_once() {
+    const DAYS: &str = "/api/v2/reconciliations";
+    let (world, clock) = world_at_dawn();
+    let shop = AppShop::in_world(world).await;
+    let bench = &shop.bench;
+    let start = |method: &str| post(DAYS, json!({"provider": method, "date": "yesterday"}));
+    for method in ["app_1", "app_3", "manual_1"] {
+        bench.write(start(method)).await.expect(400);
+    }
+
+    shop.app.answer("payment.create", paid);
+    let sale = Sale::of(bench, 4_900).await;
+    let pay_no = sale.start("app_1").await;
+    let own = refund(&sale, json!({"amount": money(900)})).await;
+    let refund_no = bench.until(&own, |own| own["status"] == "SUCCEEDED").await["payouts"][0]["refund_no"].take();
+    let at = payment(bench, &pay_no).await["paid_at"].take();
+    let first = json!({"ready": true, "next_cursor": "2", "rows": [
+        {"kind": "PAYMENT", "reference": pay_no, "at": at, "amount": money(4_900), "fee": money(30)},
+        {"kind": "REFUND", "reference": "re_1", "at": at, "amount": money(900), "pay_no": pay_no, "refund_no": refund_no},
+    ]});
+    let second = json!({"ready": true, "rows": [
+        {"kind": "DISPUTE", "reference": "dp_1", "at": at, "amount": money(1_000), "pay_no": pay_no},
+        {"kind": "FEE", "reference": "fee_1", "at": at, "amount": money(70)},
+    ]});
+    shop.app.answer("statement.list", move |data| {
+        let page = if data["cursor"] == "2" { &second } else { &first };
+        (200, if data["method"] == "app_1" { page.clone() } else { json!({"ready": false}) })
+    });
+
+    // An app that ignores the date would have the same fees posted every day.
+    let statements = json!({"capabilities": ["STATEMENTS"]});
+    bench.write(change(&shop.path, statements)).await.expect(200);
+    assert!(shop.faults().await.contains("expected a time of 2026-11-20"));
+
+    clock.skip(86_400_000);
+    start_ended_days(&bench.state).await.unwrap();
+    let day_of = async |method: &str| {
+        let days =
+            bench.until(&format!("{DAYS}?provider={method}"), |days| days["data"][0]["status"] != "RUNNING").await;
+        days["data"][0].clone()
+    };
+    assert_eq!(day_of("app_2").await["status"], "AWAITING_FILE");
+    let day = day_of("app_1").await;
+    assert!(day["result"]["matched"] == 2 && day["open_differences"] == 1, "{day}");
+
+    let differences = format!("{DAYS}/{}/differences", text(&day["id"]));
+    let found = bench.send(get(&differences)).await.expect(200)["data"][0].take();
+    assert_eq!(found["suggested_action"], "BOOK_DISPUTE");
+    bench
+        .write(post(&format!("{differences}/{}/resolve", text(&found["id"])), json!({"book": true})))
+        .await
+        .expect(200);
+    bench.write(start("app_1")).await.expect(202);
+    assert_eq!(day_of("app_1").await["result"]["matched"], 3);
+
+    let fee = json!({"kind": "FEE", "reference": "fee_1", "at": at, "amount": money(70)});
+    shop.answers("statement.list", json!({"ready": true, "rows": [fee, fee]}));
+    bench.write(start("app_1")).await.expect(202);
+    assert!(text(&day_of("app_1").await["last_error"]).contains("listed twice"));
+    assert_eq!(bench.books().await["provider_fee"], 100);
+    assert_eq!(collected(bench).await, 2_900);
 }

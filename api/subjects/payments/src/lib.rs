@@ -15,7 +15,7 @@ use agora_api_base::{
     subject::{Chapter, Subject},
 };
 
-use crate::reconciliations::backlog::Backlog;
+use crate::{jobs::provider_work::start, reconciliations::backlog::Backlog};
 
 pub const SUBJECT: Subject = Subject { chapter: CHAPTER, start, write_metrics, ..Subject::of(endpoints) };
 
@@ -41,11 +41,6 @@ fn endpoints() -> Vec<Endpoint> {
         ledger::receipts::endpoints(),
     ]
     .concat()
-}
-
-fn start(api: &ApiState) {
-    jobs::payment_and_refund_calls::start(api);
-    jobs::reconciliation::start(api);
 }
 
 fn write_metrics(api: &ApiState, page: &mut MetricsPage) {

@@ -140,7 +140,7 @@ pub fn payment_provider(
     let (_, client) = app_client(api, view, id.uid())?;
     let callback_url =
         settings_in(view, &api.shop)?.public_url.map(|url| format!("{url}/api/v2/callbacks/{code}/{id}"));
-    Ok(Arc::new(PaymentApp { client, method, callback_url }))
+    Ok(Arc::new(PaymentApp::new(client, method, callback_url)))
 }
 
 /// Whether a method has an active account, or needs none. The mock is not connected in production.

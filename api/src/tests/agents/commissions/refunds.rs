@@ -213,3 +213,30 @@ async fn tax_that_a_correction_adds_lowers_no_commission() {
     trade.refund_one(&number).await;
     assert_eq!(trade.when_due(&number).await, "AVAILABLE 400 0");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_app_collects_an_edited_order_and_its_lost_dispute_reverses_the_commission() {
+    let config = crate::ApiConfig { webhooks_reach_private_networks: true, ..Default::default() };
+    let trade = Trade::on(Bench::with(config).await).await;
+    let app = agora_fake_providers::FakeApp::start();
+    let lost = json!([{"reference": "dp_1", "status": "LOST", "amount": money(5_000)}]);
+    for (call, reversals) in [("payment.create", json!([])), ("payment.query", lost)] {
+        app.answer(call, move |data| {
+            (200, json!({"status": "PAID", "transaction_id": "1", "amount": data["amount"], "reversals": reversals}))
+        });
+    }
+    let created = trade.create("apps", json!({"name": "Pay", "url": app.url(), "capabilities": ["PAYMENTS"]})).await;
+    trade.create("payment-methods", json!({"label": "Pay", "app_id": created["id"]})).await;
+    configure(&trade.bench, Method::PATCH, "checkout", json!({"payment_methods": ["app_1"]})).await;
+
+    let number = trade.place(json!({})).await;
+    trade.step(&number, "lines:edit", json!({"items": items(&[(&trade.tea, 1)])})).await;
+    let payment = trade.create("payments?wait=30s", json!({"order_no": number, "provider": "app_1"})).await;
+    complete(&trade.bench, &number).await;
+    assert_eq!(app.calls("payment.create")[0]["amount"]["amount"], 5_000);
+    assert_eq!(trade.state(&number).await, "FROZEN 500 0");
+
+    trade.act(&format!("payments/{}/query", text(&payment["pay_no"])), json!({})).await;
+    let commissions = format!("/api/v2/commissions?order_no={number}");
+    trade.bench.until(&commissions, |page| page["data"][0]["status"] == "REVERSED").await;
+}

@@ -1,6 +1,6 @@
 //! Turns payments and refunds that are due into calls to their provider.
 
-use std::{collections::BTreeSet, fmt::Display, sync::Arc, time::Duration};
+use std::{fmt::Display, sync::Arc, time::Duration};
 
 use agora_actors::{
     ReadView,
@@ -24,8 +24,7 @@ use agora_domain::{
     },
 };
 use futures_util::future::{BoxFuture, TryFutureExt};
-use parking_lot::Mutex;
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
 
 use super::{
     mock_callbacks::MockCallbacks,
@@ -42,31 +41,8 @@ const UNCOMMITTED_MAX: usize = 2_048;
 const CALL_TIMEOUT: Duration = Duration::from_secs(10);
 /// Maximum time for a call to PayPal, whose capture takes five requests.
 const PAYPAL_TIMEOUT: Duration = Duration::from_secs(30);
-/// Interval between searches for new methods with an app.
-const APPS_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Starts the lane of each payment provider. That of an app starts when the leader finds its method.
-pub fn start(api: &ApiState) {
-    PaymentMethod::providers().for_each(|method| start_lane(api, method));
-
-    let state = api.clone();
-    let started = Arc::new(Mutex::new(BTreeSet::new()));
-    api.shop.start_job("lanes of apps", move |_| start_app_lanes(state.clone(), Arc::clone(&started)));
-}
-
-async fn start_app_lanes(api: ApiState, started: Arc<Mutex<BTreeSet<PaymentMethod>>>) -> Result<(), String> {
-    loop {
-        let defined = api.shop.read_local().map_err(|error| error.to_string())?.own_methods();
-        for own in defined.map_err(|error| error.to_string())? {
-            if let Some(method) = PaymentMethod::named(&own.code).filter(|method| started.lock().insert(*method)) {
-                start_lane(&api, method);
-            }
-        }
-        sleep(APPS_INTERVAL).await;
-    }
-}
-
-fn start_lane(api: &ApiState, method: PaymentMethod) {
+pub(super) fn start_lane(api: &ApiState, method: PaymentMethod) {
     if let Some(number) = method.lane() {
         let calls_max = if method == PaymentMethod::Mock { MOCK_CALLS_MAX } else { api.config.payment_calls_max };
         let timeout = if method == PaymentMethod::Paypal { PAYPAL_TIMEOUT } else { CALL_TIMEOUT };

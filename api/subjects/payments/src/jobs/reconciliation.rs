@@ -13,9 +13,11 @@ use agora_api_base::{
 };
 use agora_domain::{
     Command, Document,
+    app::AppStatus,
     command::TEXT_CHARS_MAX,
     document::{DocumentBody, DocumentOperation, DocumentRequest, ListKey},
     external_account::ProviderStatus,
+    id::PrefixedId,
     order::PaymentMethod,
     payments::{ProviderAccount, ReconciledPeriod, Reconciliation, ReconciliationAction, ReconciliationRequest},
 };
@@ -26,7 +28,7 @@ use crate::reconciliations::{
     backlog,
     books::PeriodBooks,
     comparer::{Comparer, submit},
-    periods::ProviderDays,
+    periods::{ProviderDays, app_with_statements},
     sources,
 };
 
@@ -42,10 +44,11 @@ const MISSED_DAYS_MAX: i32 = 7;
 const ACCOUNTS_MAX: usize = 200;
 
 /// Each provider has its own job, so one that is down delays no other.
-pub fn start(api: &ApiState) {
-    for provider in PaymentMethod::providers() {
-        repeat(api, "reconciliation", DUE_INTERVAL, move |api| async move { compare_next(&api, provider).await });
-    }
+pub(super) fn start_comparing(api: &ApiState, provider: PaymentMethod) {
+    repeat(api, "reconciliation", DUE_INTERVAL, move |api| async move { compare_next(&api, provider).await });
+}
+
+pub(super) fn start_days(api: &ApiState) {
     repeat(api, "days to reconcile", DAYS_INTERVAL, |api| async move { start_ended_days(&api).await });
 }
 
@@ -83,8 +86,8 @@ pub async fn start_ended_days(api: &ApiState) -> ApiResult<()> {
     Ok(())
 }
 
-/// Returns the days without a reconciliation, oldest first: all of active accounts, and those on which
-/// the mock or a disabled account has moved money.
+/// Returns the days without a reconciliation, oldest first: all of active accounts and apps, and those on which
+/// the mock or a disabled one has moved money.
 fn ended_days(api: &ApiState) -> ApiResult<Vec<ReconciledPeriod>> {
     let (view, now_ms) = (api.shop.read_local()?, api.shop.wall_ms());
     let mut accounts = vec![(ProviderDays::new(api, &view, PaymentMethod::Mock, None)?, None)];
@@ -95,6 +98,14 @@ fn ended_days(api: &ApiState) -> ApiResult<Vec<ReconciledPeriod>> {
         let active_from_ms = (account.status == ProviderStatus::Active).then_some(document.created_ms);
         accounts.push((ProviderDays::new(api, &view, account.provider, Some(id))?, active_from_ms));
     }
+    for own in view.own_methods()? {
+        let Some((method, app)) = PaymentMethod::named(&own.code).zip(app_with_statements(&view, &own)?) else {
+            continue;
+        };
+        let active_from_ms = own.app_id.filter(|_| app.status == AppStatus::Active).map(|id| id.uid().time_ms());
+        accounts.push((ProviderDays::new(api, &view, method, None)?, active_from_ms));
+    }
+
     let mut ended = Vec::new();
     for (days, active_from_ms) in accounts {
         for period in (-MISSED_DAYS_MAX..0).filter_map(|back| days.day(now_ms, back)) {

@@ -17,7 +17,9 @@ use agora_domain::{
 };
 use tokio::time::{Instant, timeout_at};
 
-/// Returns the app's answer in the form of another provider's callback.
+use crate::reversals::{query_reversals, record_reversals};
+
+/// Returns the app's answer in the form of another provider's callback, and records the reversals in it.
 ///
 /// # Errors
 /// 404 if the method has no such number, 502 if the app does not answer.
@@ -29,13 +31,17 @@ pub async fn query_app(
     deadline: Instant,
 ) -> ApiResult<ProviderNotice> {
     let view = api.shop.read(Consistency::Linearizable, None, deadline).await?;
-    let (payment, payout) = find(&view, method, &number)?;
+    let (id, stored, payout) = find(&view, method, &number)?;
+    let shown_no = view.short_number(stored.order_id)?;
+    let payment = ProviderPayment { shown_no, ..ProviderPayment::new(id, &stored) };
     drop(view);
 
     let now_ms = api.shop.wall_ms();
+    let mut reversals = Vec::new();
     let query = async {
         let Some(payout) = payout else {
             let report = app.query(&payment, now_ms).await?;
+            reversals = query_reversals(app, (id, &stored), &report, now_ms).await?;
             return Ok::<_, ProviderError>(ProviderNotice::Payment { pay_no: number, report, app_id: None });
         };
         let refund = ProviderRefund { refund_no: number, ..ProviderRefund::new(payment, &payout) };
@@ -44,10 +50,18 @@ pub async fn query_app(
     };
     let late = |_| Err(ProviderError::Unavailable("no response in time".into()));
     let answer = timeout_at(deadline, query).await.unwrap_or_else(late);
-    answer.map_err(|error| Problem::new(Code::ProviderUnavailable, error.to_string()))
+    let notice = answer.map_err(|error| Problem::new(Code::ProviderUnavailable, error.to_string()))?;
+
+    if let ProviderNotice::Payment { report, .. } = &notice
+        && !reversals.is_empty()
+    {
+        let capture = (!stored.status.is_captured()).then(|| report.clone());
+        record_reversals(api, id, capture, reversals, deadline).await?;
+    }
+    Ok(notice)
 }
 
-fn find(view: &ReadView, method: PaymentMethod, number: &str) -> ApiResult<(ProviderPayment, Option<Payout>)> {
+fn find(view: &ReadView, method: PaymentMethod, number: &str) -> ApiResult<(Uid, Payment, Option<Payout>)> {
     let unknown = || Problem::new(Code::NotFound, "this method has no payment or refund with this number");
     let refund = Refund::id_of(number).map_or(Ok(None), |id| view.content::<Refund>(id))?;
     let payout = refund.and_then(|refund| refund.payout(number).cloned());
@@ -55,6 +69,5 @@ fn find(view: &ReadView, method: PaymentMethod, number: &str) -> ApiResult<(Prov
     let refunded = payout.as_ref().and_then(|payout| payout.payment_id).map(PrefixedId::uid);
     let id = refunded.or(number.parse::<Uid>().ok()).ok_or_else(unknown)?;
     let payment = view.content::<Payment>(id)?.filter(|payment| payment.provider == method).ok_or_else(unknown)?;
-    let shown_no = view.short_number(payment.order_id)?;
-    Ok((ProviderPayment { shown_no, ..ProviderPayment::new(id, &payment) }, payout))
+    Ok((id, payment, payout))
 }

@@ -33,8 +33,7 @@ pub fn endpoints() -> Vec<Endpoint> {
 fn parameter(name: &str) -> Option<Value> {
     Some(match name {
         "provider" => {
-            let names =
-                Vec::from_iter(PaymentMethod::providers().chain(PaymentMethod::apps()).map(PaymentMethod::as_str));
+            let names = Vec::from_iter(PaymentMethod::providers_and_apps().map(PaymentMethod::as_str));
             about(one_of(&names), "The provider that sends the callback.")
         }
         "account" => {

@@ -1,5 +1,5 @@
 //! `POST /payments/{pay_no}/reversals`: plays the dashboard of the mock provider and the buyer's bank.
-//! Apps report their real reversals here.
+//! It also records the reversals that an app does not report.
 
 use agora_actors::Consistency;
 use agora_api_base::{
@@ -33,7 +33,7 @@ use crate::reversals::{ReversalView, show_reversal};
 pub fn endpoint() -> Endpoint {
     Endpoint::write(Method::POST, "/api/v2/payments/{pay_no}/reversals", "reverseMockPayment", reverse)
         .needs(Permission::PaymentsWrite)
-        .about("Lets an app or the mock provider report a refund from its dashboard, or a step of a dispute.")
+        .about("Reports a refund from the dashboard or a step of a dispute, for the mock or, with `providers:write`, an app.")
         .body::<MockReversalBody>()
         .returns::<ReversalView>()
 }
@@ -73,6 +73,10 @@ async fn reverse(mut call: Call) -> ApiResult<Reply> {
         let detail =
             "only payments of the mock or an app can be reversed by a request: a real provider reports that itself";
         return Err(Problem::new(Code::InvalidTransition, detail));
+    }
+    // This permission can replace the app, and with it all its answers.
+    if stored.payment.provider.is_app() && !call.caller.permissions.has(Permission::ProvidersWrite) {
+        return Err(Problem::new(Code::Forbidden, "a report in place of an app needs the permission providers:write"));
     }
     show_reversal(&call.write(Command::Reversal(Box::new(ReversalRequest::Report { payment, report }))).await?)
 }

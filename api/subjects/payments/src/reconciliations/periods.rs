@@ -12,16 +12,17 @@ use agora_api_base::{
 };
 use agora_api_providers::registry::active_account;
 use agora_domain::{
+    app::{App, AppCapability},
     document::{DocumentBody, DocumentId},
     id::PrefixedId,
     order::PaymentMethod,
-    payments::{ProviderAccount, ReconciledPeriod},
+    payments::{OwnPaymentMethod, ProviderAccount, ReconciledPeriod},
     time::Timestamp,
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-pub const PROVIDERS: &str = "one of wechat, alipay, stripe, paypal, mock";
+pub const PROVIDERS: &str = "one of wechat, alipay, stripe, paypal, mock, app_N";
 const WINDOW_MS_MIN: u64 = 60_000;
 const WINDOW_MS_MAX: u64 = 24 * 3_600_000;
 const DATE_CHARS: usize = "2026-11-20".len();
@@ -42,7 +43,7 @@ impl ProviderDays {
     ) -> ApiResult<Self> {
         let zone = match provider {
             PaymentMethod::Wechat | PaymentMethod::Alipay => ShopZone::named(Some("Asia/Shanghai")),
-            PaymentMethod::Stripe | PaymentMethod::Paypal => ShopZone::named(Some("UTC")),
+            PaymentMethod::Stripe | PaymentMethod::Paypal | PaymentMethod::App(_) => ShopZone::named(Some("UTC")),
             _ => ShopZone::named(settings_in(view, &api.shop)?.time_zone.as_deref()),
         };
         Ok(Self { provider, account, zone })
@@ -75,7 +76,7 @@ impl ProviderDays {
 #[derive(Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewReconciliation {
-    #[schemars(extend("enum" = Vec::from_iter(PaymentMethod::providers())))]
+    #[schemars(extend("enum" = Vec::from_iter(PaymentMethod::providers_and_apps())))]
     provider: String,
     /// Selects a disabled account. Default: the active one.
     #[schemars(with = "Option<DocumentId<ProviderAccount>>")]
@@ -119,6 +120,13 @@ impl NewReconciliation {
                 _ => Err(Problem::not_found(ProviderAccount::KIND.name, text)),
             };
         }
+        if provider.is_app() {
+            let own = view.own_method(provider)?.ok_or_else(|| invalid("/provider", "the shop has no such method"))?;
+            if self.date.is_some() && app_with_statements(view, &own)?.is_none() {
+                return Err(invalid("/provider", "the app lacks the capability STATEMENTS: add it, or send a window"));
+            }
+            return Ok(None);
+        }
         match active_account(view, provider)? {
             None if provider != PaymentMethod::Mock => Err(invalid(
                 "/provider",
@@ -127,6 +135,12 @@ impl NewReconciliation {
             active => Ok(active.map(|account| account.id.into())),
         }
     }
+}
+
+/// Returns the app of a method, also a disabled one, if it lists the transfers of a day.
+pub fn app_with_statements(view: &ReadView, method: &OwnPaymentMethod) -> ApiResult<Option<App>> {
+    let Some(id) = method.app_id else { return Ok(None) };
+    Ok(view.content::<App>(id.uid())?.filter(|app| app.capabilities.contains(&AppCapability::Statements)))
 }
 
 fn invalid(pointer: &str, message: impl Into<String>) -> Box<Problem> {

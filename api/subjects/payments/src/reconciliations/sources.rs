@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use agora_api_base::response::problem::{ApiResult, Code, Problem};
-use agora_api_providers::registry::ProviderRegistry;
+use agora_api_providers::registry::payment_provider;
 use agora_connectors::{
     DayFile, MockProvider, PaymentProvider, ProviderCall, ProviderError, ProviderPayment, ProviderRefund,
 };
@@ -37,7 +37,7 @@ const MOCK_LOOKBACK_MS: i64 = 3_600_000;
 pub async fn compare(comparer: &Comparer) -> ApiResult<Option<Comparison>> {
     let Comparer { api, period, .. } = comparer;
     let account = period.provider_account_id.map(PrefixedId::uid);
-    let provider = api.part::<ProviderRegistry>().get(&api.shop.read_local()?, period.provider, account)?;
+    let provider = payment_provider(api, &api.shop.read_local()?, period.provider, account)?;
     let Some(date) = &period.date else {
         let statement = query_window(comparer, &*provider).await?;
         return comparer.with_books(|books| compare_window(books, statement)).await.map(Some);
@@ -45,6 +45,7 @@ pub async fn compare(comparer: &Comparer) -> ApiResult<Option<Comparison>> {
     let (date, source) = (date.parse().map_err(Problem::storage)?, StatementSource::Download);
     let comparison = match within(DOWNLOAD_TIMEOUT, provider.day_file(date, api.shop.wall_ms())).await? {
         DayFile::Content(file) => comparer.compare_file(file.into(), None, source).await,
+        DayFile::Rows(statement) => comparer.with_books(move |books| books.compare(statement, source)).await,
         DayFile::Empty => comparer.with_books(compare_empty_day).await,
         DayFile::NotOffered => comparer.with_books(move |books| books.compare(mock_statement(books)?, source)).await,
         DayFile::NotReady => return Ok(None),

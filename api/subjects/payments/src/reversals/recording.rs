@@ -1,6 +1,6 @@
 //! Writes what a provider has reported about the reversals of a payment, from a callback or a query.
 
-use agora_actors::{Consistency, WriteRequest};
+use agora_actors::{Consistency, ReadView, WriteRequest};
 use agora_api_base::{
     documents::own_writes::{accepted, write_once},
     endpoint::written_document,
@@ -10,7 +10,8 @@ use agora_api_base::{
 use agora_connectors::{PaymentProvider, ProviderError, ProviderPayment};
 use agora_domain::{
     Command, Uid,
-    payments::{Payment, PaymentCommand, PaymentReport, Refund, ReversalReport, ReversalRequest},
+    id::PrefixedId,
+    payments::{Payment, PaymentCommand, PaymentReport, Refund, Reversal, ReversalReport, ReversalRequest},
     people::{Actor, Requester},
 };
 use tokio::time::Instant;
@@ -70,12 +71,13 @@ async fn without_own_refunds(
     reports: Vec<ReversalReport>,
     deadline: Instant,
 ) -> ApiResult<Vec<ReversalReport>> {
-    if reports.iter().all(|report| report.refund_no.is_none()) {
+    if reports.is_empty() {
         return Ok(reports);
     }
     let view = api.shop.read(Consistency::Linearizable, None, deadline).await?;
+    let own = refunds_at_app(&view, payment)?;
     let mut foreign = Vec::new();
-    for mut report in reports {
+    for mut report in reports.into_iter().filter(|report| !own.contains(&report.provider_ref)) {
         let number = report.refund_no.take().unwrap_or_default();
         let refund = Refund::id_of(&number).map_or(Ok(None), |id| view.content::<Refund>(id))?;
         if refund.is_none_or(|refund| !refund.may_have_sent(&number, payment, &report.provider_ref)) {
@@ -83,4 +85,28 @@ async fn without_own_refunds(
         }
     }
     Ok(foreign)
+}
+
+/// Returns the references of the refunds that the shop has requested from an app, which may omit their numbers.
+fn refunds_at_app(view: &ReadView, id: Uid) -> ApiResult<Vec<String>> {
+    let payment = view.content::<Payment>(id)?.filter(|payment| payment.provider.is_app());
+    let Some(payment) = payment else { return Ok(Vec::new()) };
+
+    // A reversal can settle a failed payout, and its later steps must still be recorded.
+    let mut booked = Vec::new();
+    for reversal in &payment.reversal_ids {
+        booked.extend(view.content::<Reversal>(reversal.uid())?.map(|reversal| reversal.provider_ref));
+    }
+
+    let mut references = Vec::new();
+    for refund in view.document_ids::<Refund>(Refund::of_order(payment.order_id), None, false) {
+        let Some(refund) = view.content::<Refund>(refund?.uid())? else { continue };
+        for payout in &refund.payouts {
+            let is_sent = |reference: &String| {
+                !booked.contains(reference) && refund.may_have_sent(&payout.refund_no, id, reference)
+            };
+            references.extend(payout.provider_ref.clone().filter(is_sent));
+        }
+    }
+    Ok(references)
 }

@@ -9,7 +9,7 @@ use agora_api_base::{
 };
 use agora_connectors::{
     AppLabelRequest, AppLabels, AppParcel, AppParcelNumber, AppPayment, AppPaymentState, AppRefund, AppRefundState,
-    AppScans, AppWaybill, ProviderError, read_answer,
+    AppScans, AppStatement, AppStatementRequest, AppWaybill, ProviderError, read_answer,
 };
 use agora_domain::{
     app::AppCapability,
@@ -47,6 +47,8 @@ struct AppProtocol {
     refund_create: AppCall<AppRefund<'static>, AppRefundState>,
     /// Requests the state of a refund. An unknown one gets the status 404.
     refund_query: AppCall<AppRefund<'static>, AppRefundState>,
+    /// Requests the transfers and fees of a day, from an app with the capability `STATEMENTS`.
+    statement_list: AppCall<AppStatementRequest<'static>, AppStatement>,
     /// Requests the fees of all services for a parcel.
     shipping_rates: AppCall<RatedGoods, ServiceRates>,
     /// Requests the tax rates of goods at an address. It reports no sale.
@@ -74,6 +76,7 @@ pub const CHECKED_CALLS: &[(&str, AppCapability, AnswerCheck)] = &[
     ("payment.create", AppCapability::Payments, |_, answer| expect_payment(answer, true, "OPEN")),
     ("payment.query", AppCapability::Payments, |_, answer| expect_payment(answer, false, "OPEN")),
     ("payment.close", AppCapability::Payments, |_, answer| expect_payment(answer, false, "CLOSED")),
+    ("statement.list", AppCapability::Statements, AppStatement::check),
     ("shipping.rates", AppCapability::ShippingRates, |data, answer| {
         read_rates(false, &read_answer(data)?, answer).map(drop)
     }),
