@@ -71,7 +71,6 @@ impl TryFrom<Purchase> for PlaceOrder {
                 note,
                 manual: None,
                 taxed_by: None,
-                cart_email: None,
                 extras: None,
             } if queue_passes.is_empty() => {
                 Ok(Self { account, items, coupon_codes, hold_balance: method.is_some(), note })

@@ -65,9 +65,6 @@ pub struct Purchase {
     /// No part of the encoded purchase: [`crate::Command::Billed`] carries the billing data of an order.
     #[serde(skip)]
     pub taxed_by: Option<TaxedBy>,
-    /// The address in a guest's cart, so that its quote judges a first order as the checkout will.
-    #[serde(skip)]
-    pub cart_email: Option<String>,
     /// No part of the encoded purchase: [`crate::Command::Extended`] carries them.
     #[serde(skip)]
     pub extras: Option<Arc<PurchaseExtras>>,

@@ -15,7 +15,7 @@ use agora_domain::{
 use super::{
     expression::{Datum, Expression},
     goods::GoodsFacts,
-    variables::{ConditionPlace, ConditionVariable, VariableGroup, VariableSource, condition_variables},
+    variables::{ConditionPlace, ConditionVariable, VariableGroup, VariableSource, stored_variables},
 };
 
 #[derive(Default)]
@@ -30,11 +30,18 @@ pub struct ShopConditions {
     pub(crate) time_zone: String,
     /// Whether a checkout rule applies to the orders of programs.
     pub(crate) binds_programs: bool,
+    /// Whether a promotion is for first or later orders, or for buyers who are signed in.
+    pub rewards_sign_in: bool,
+    /// Whether a rule or a shipping method depends on earlier orders, which a guest cannot show.
+    pub needs_history: bool,
     pub reads_address: bool,
+    /// Also true for a country or a region, which a postcode can decide.
     pub reads_postcode: bool,
     /// Whether a rule or a shipping method reads it. A buyer gains no promotion by giving none.
     pub(crate) needs_address: bool,
     pub(crate) needs_postcode: bool,
+    /// The regions that conditions name. In their countries, a visitor must give one.
+    pub regions: Vec<String>,
 }
 
 fn parse_stored(source: &str, place: ConditionPlace, variables: &[ConditionVariable]) -> Expression {
@@ -49,7 +56,7 @@ impl ShopConditions {
         fields: &OwnFields,
         time_zone: String,
     ) -> Self {
-        let mut all = Self { variables: condition_variables(fields), time_zone, ..Self::default() };
+        let mut all = Self { variables: stored_variables(fields), time_zone, ..Self::default() };
         for rule in rules.values().filter(|rule| rule.status == RuleStatus::Active) {
             let condition = all.activate(&rule.reject_if);
             all.rules.push((Arc::clone(rule), condition));
@@ -61,12 +68,18 @@ impl ShopConditions {
             all.activate(source);
         }
         all.needs_address = all.reads_address;
-        all.needs_postcode = all.reads_postcode;
+        all.needs_postcode = all.active.values().any(|one| one.names(VariableSource::Postcode));
+        all.needs_history = all.active.values().any(|one| one.names(VariableSource::IsNew));
 
         let of_prices =
             set.promotions.values().filter(|one| one.status == RuleStatus::Active).map(|one| &one.condition);
+        for source in of_prices.flatten() {
+            let condition = all.activate(source);
+            all.rewards_sign_in |= condition.names(VariableSource::IsNew) || condition.names(VariableSource::IsGuest);
+        }
+
         let of_fields = fields.0.values().filter(|field| !field.archived).map(|field| &field.condition);
-        for source in of_prices.chain(of_fields).flatten() {
+        for source in of_fields.flatten() {
             all.activate(source);
         }
 
@@ -83,7 +96,10 @@ impl ShopConditions {
     fn activate(&mut self, source: &str) -> Arc<Expression> {
         let condition = self.get(source);
         self.reads_address |= condition.reads(&[VariableGroup::Address, VariableGroup::Street]);
-        self.reads_postcode |= condition.names(VariableSource::Postcode);
+        self.reads_postcode |= condition.reads(&[VariableGroup::Address]);
+        let regional = condition.variables.iter().filter(|one| one.source == VariableSource::Region);
+        self.regions.extend(regional.flat_map(|one| &one.places).cloned());
+
         self.active.insert(source.to_owned(), Arc::clone(&condition));
         condition
     }

@@ -22,7 +22,7 @@ pub use self::{
     goods::GoodsFacts,
     parser::ExpressionFault,
     spelling::{closest, edit_distance},
-    variables::{ConditionPlace, ConditionVariable, DatumType, VariableGroup, condition_variables},
+    variables::{ConditionPlace, ConditionVariable, DatumType, VariableGroup, condition_variables, stored_variables},
 };
 pub(crate) use self::{
     expression::{Datum, Doubt, Evaluated},

@@ -7,7 +7,7 @@ use agora_domain::{
     document::DocumentId,
     fields::FieldValue,
     id::PrefixedId,
-    pricing::{CONDITION_CHARS_MAX, canonical_place, is_country},
+    pricing::{CONDITION_CHARS_MAX, canonical_place, country_of_region, is_country},
     time::Timestamp,
 };
 use minijinja::{
@@ -230,28 +230,41 @@ impl<'a> ExpressionChecker<'a> {
     }
 
     /// Gives a text the form of the variable with which it is compared, and rejects one that it never has.
-    fn adapt(&self, constant: &mut TypedPart, other: &TypedPart, is_whole: bool) -> Parsed<()> {
+    fn adapt(&mut self, constant: &mut TypedPart, other: &TypedPart, is_whole: bool) -> Parsed<()> {
         let Subexpression::Constant(FieldValue::Text(text)) = &mut constant.part else { return Ok(()) };
         let Subexpression::Variable(at) = other.part else { return Ok(()) };
 
         let code = text.to_ascii_uppercase();
         let wanted = |form: &str| self.fault::<()>(constant.at, format!("this never matches: write {form}"));
-        match self.named[at].source {
+        let variable = &self.named[at];
+        let is_chosen =
+            |one: &String, text: &str| one == text || (variable.kind == List && one.eq_ignore_ascii_case(text));
+        match variable.source {
             VariableSource::Postcode => *text = code.replace([' ', '-'], ""),
             VariableSource::Currency | VariableSource::Level | VariableSource::Shipping => *text = code,
             _ if !is_whole || text.is_empty() => {}
             VariableSource::Country if is_country(&code) => *text = iso_code(&code).to_owned(),
             VariableSource::Country => wanted("a code such as 'GB'")?,
-            VariableSource::Region if code.contains('-') => *text = canonical_place(&code).to_owned(),
+            VariableSource::Region if country_of_region(&code).is_some() => *text = canonical_place(&code).to_owned(),
             VariableSource::Region => wanted("a code such as 'US-NY'")?,
             VariableSource::Sku if SkuId::parse_prefixed(text).is_err() => wanted("the id of a SKU")?,
             VariableSource::Categories if DocumentId::<Category>::parse_prefixed(text).is_err() => {
                 wanted("the id of a category")?
             }
-            VariableSource::Date if format!("{text}T00:00:00.000Z").parse::<Timestamp>().is_err() => {
+            _ if variable.is_date && format!("{text}T00:00:00.000Z").parse::<Timestamp>().is_err() => {
                 wanted("a date such as '2027-01-31'")?
             }
-            _ => {}
+            _ if variable.choices.is_empty() || variable.choices.iter().any(|one| is_chosen(one, text.as_str())) => {}
+            _ => {
+                let choices = Vec::from_iter(variable.choices.iter().map(String::as_str));
+                let in_other_case = choices.iter().copied().find(|one| one.eq_ignore_ascii_case(&code));
+                let similar = in_other_case.or(closest(text, &choices)).unwrap_or(choices[0]);
+                return self.fault(constant.at, format!("'{text}' is unknown: did you mean '{similar}'"));
+            }
+        }
+
+        if matches!(variable.source, VariableSource::Country | VariableSource::Region) && is_whole {
+            self.named[at].places.push(text.clone());
         }
         Ok(())
     }

@@ -96,6 +96,9 @@ pub struct ConditionVariable {
     pub(crate) source: VariableSource,
     /// Empty unless it is an own field.
     pub(crate) key: String,
+    /// The countries or regions with which its expression compares it.
+    pub(crate) places: Vec<String>,
+    pub(super) is_date: bool,
 }
 
 #[rustfmt::skip]
@@ -109,7 +112,7 @@ const BUILT_IN: &[(&str, VariableSource, DatumType, VariableGroup, &str)] = {
         ("cart.discounted_minor", Of::Discounted, Integer, Bill, "The items after promotions and coupons."),
         ("cart.total_minor", Of::Total, Integer, Bill, "The amount to pay, with shipping and tax."),
         ("cart.shipping_method", Of::Shipping, Text, Bill, "The code of the shipping method."),
-        ("customer.is_new", Of::IsNew, Boolean, Customer, "Whether this is the buyer's first order."),
+        ("customer.is_new", Of::IsNew, Boolean, Customer, "Whether it is a signed-in buyer's first order."),
         ("customer.is_guest", Of::IsGuest, Boolean, Customer, "Whether the buyer is not signed in."),
         ("customer.verified_email", Of::Email, Text, Customer, "Empty until the customer has verified it."),
         ("customer.level", Of::Level, Text, Customer, "The code of the customer's level."),
@@ -140,11 +143,24 @@ pub fn condition_variables(fields: &OwnFields) -> Vec<ConditionVariable> {
         choices: Vec::new(),
         source,
         key: String::new(),
+        places: Vec::new(),
+        is_date: source == VariableSource::Date,
     });
     built_in.chain(fields.0.values().filter_map(|field| ConditionVariable::of_field(field))).collect()
 }
 
+/// Returns the variables for expressions that may name a choice which was removed after they were saved.
+pub fn stored_variables(fields: &OwnFields) -> Vec<ConditionVariable> {
+    condition_variables(fields).into_iter().map(|one| ConditionVariable { choices: Vec::new(), ..one }).collect()
+}
+
 impl ConditionVariable {
+    /// A gift is decided before the totals, in a cart that may lack the street. It has no price and no values.
+    pub(crate) fn is_known_for_gifts(&self) -> bool {
+        use VariableGroup::{Bill, Line, LineValues, Street};
+        self.source == VariableSource::Shipping || !matches!(self.group, Bill | Line | LineValues | Street)
+    }
+
     /// Whether some clients that read orders do not see its value.
     pub fn is_personal(&self) -> bool {
         matches!(self.group, VariableGroup::Customer | VariableGroup::Street | VariableGroup::LineValues)
@@ -189,6 +205,8 @@ impl ConditionVariable {
             choices: field.choices.clone(),
             source: VariableSource::Field(field.on),
             key: field.key.clone(),
+            places: Vec::new(),
+            is_date: matches!(field.kind, FieldType::Date),
         })
     }
 }

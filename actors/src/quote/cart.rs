@@ -67,7 +67,6 @@ impl CartQuote {
         let mut purchase = purchase_of(cart);
         if let (None, Some(email)) = (purchase.account, &cart.email) {
             purchase.account = supply.view.guest_with(email)?;
-            purchase.cart_email = Some(email.clone());
         }
         let mut for_sale = Vec::with_capacity(cart.lines.len());
         for line in &cart.lines {
@@ -91,7 +90,7 @@ impl CartQuote {
         };
         // Anybody can enter an e-mail address, so warnings must not tell what its guests have bought.
         if let Some(quote) = quote.as_mut().filter(|quote| cart.account().is_none() && !quote.exceeded.is_empty()) {
-            let anonymous = quote_of(&Purchase { account: None, cart_email: None, ..purchase.clone() })?;
+            let anonymous = quote_of(&Purchase { account: None, ..purchase.clone() })?;
             quote.exceeded = anonymous.map(|quote| quote.exceeded).unwrap_or_default();
         }
         Ok(Self { purchase, quote, obstacle })

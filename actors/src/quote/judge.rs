@@ -8,12 +8,12 @@ use std::{
 };
 
 use agora_domain::{
-    AccountId, Money, Order, OrderId, SkuId,
+    AccountId, Money, Order, OrderId, SkuId, Uid,
     address::Address,
     buyers::Customer,
     country::iso_code,
     fields::{FieldEntry, FieldOwner, FieldValues, values_of},
-    pricing::{Bill, canonical_place, normal_postcode, region_by_postcode},
+    pricing::{Bill, canonical_place, normal_postcode, overseas_code, place_codes, region_by_postcode},
     purchase::{Purchase, TaxedBy},
 };
 use agora_storage::{Error, Result};
@@ -21,10 +21,10 @@ use jiff::{Timestamp, civil::DateTime};
 
 use super::supply::Supply;
 use crate::conditions::{
-    ConditionPlace, ConditionVariable, Datum, Doubt, Evaluated, Expression, GoodsFacts, VariableSource,
+    ConditionPlace, ConditionVariable, Datum, Doubt, Evaluated, Expression, GoodsFacts, VariableGroup, VariableSource,
 };
 
-/// A purchased line, or a component of one.
+/// A purchased line or a gift, or a component of one.
 pub(super) struct JudgedLine<'a> {
     pub sku: SkuId,
     /// The SKU of the bundle, if this is a component.
@@ -33,6 +33,7 @@ pub(super) struct JudgedLine<'a> {
     /// The units in one of `quantity`.
     per_bundle: u32,
     price_minor: i64,
+    is_gift: bool,
     entries: &'a [FieldEntry],
     goods: OnceCell<Option<Arc<GoodsFacts>>>,
 }
@@ -44,6 +45,7 @@ impl<'a> JudgedLine<'a> {
             sold_as: sku,
             quantity: quantity.into(),
             per_bundle: 1,
+            is_gift: false,
             price_minor,
             entries,
             goods: OnceCell::new(),
@@ -56,6 +58,8 @@ pub(super) struct JudgedCart<'a> {
     /// The other orders in its parcel, which count only in sums.
     pub packed_with: Vec<Self>,
     pub address: Option<&'a Address>,
+    /// The shipping method.
+    pub method: Option<Uid>,
     /// Whether a missing address or shipping method is empty, and not still to come.
     pub is_final: bool,
     total: Money,
@@ -71,6 +75,7 @@ impl<'a> JudgedCart<'a> {
         Self {
             lines: lines.collect(),
             address,
+            method: method_of(Some(bill)),
             packed_with: Vec::new(),
             is_final: false,
             total: bill.grand_total(),
@@ -86,6 +91,7 @@ impl<'a> JudgedCart<'a> {
         Self {
             lines: lines.collect(),
             address: order.address(),
+            method: method_of(order.bill()),
             packed_with: Vec::new(),
             is_final: true,
             total: order.total,
@@ -116,7 +122,6 @@ impl<'a> JudgedCart<'a> {
 pub(super) struct Judge<'a> {
     pub supply: &'a Supply<'a>,
     account: Option<AccountId>,
-    cart_email: Option<String>,
     /// The order that is judged, edited or added to. Only earlier ones keep its buyer from being new.
     pub placed: Option<OrderId>,
     /// The order as of whose time the customer and its own products are read.
@@ -136,7 +141,6 @@ impl<'a> Judge<'a> {
         Self {
             supply,
             account: purchase.account,
-            cart_email: purchase.cart_email.clone(),
             placed: match purchase.taxed_by {
                 Some(TaxedBy::Order(id) | TaxedBy::Repriced(id)) => Some(id),
                 Some(TaxedBy::Billing(_)) | None => None,
@@ -178,12 +182,31 @@ impl<'a> Judge<'a> {
 
     /// Returns whether a condition is true for each line.
     pub fn selects(&self, condition: &Expression, cart: &JudgedCart<'_>) -> Vec<bool> {
+        let holds = |line: &JudgedLine<'_>| self.holds(condition, cart, line, true) == Ok(true);
         if condition.is_about_lines() {
-            cart.lines.iter().map(|line| self.holds(condition, cart, line) == Ok(true)).collect()
+            cart.lines.iter().map(holds).collect()
         } else {
-            let holds = cart.lines.first().is_some_and(|line| self.holds(condition, cart, line) == Ok(true));
-            vec![holds; cart.lines.len()]
+            vec![cart.lines.first().is_some_and(holds); cart.lines.len()]
         }
+    }
+
+    /// Whether a rule or the shipping method excludes these goods. A buyer cannot decline a gift, so it is
+    /// left out, and the order is not rejected.
+    pub fn bars_gift(&self, sku: SkuId, cart: &JudgedCart<'_>) -> bool {
+        let rules = self.supply.rules;
+        let gift = [JudgedLine { is_gift: true, ..JudgedLine::new(sku, 1, 0, &[]) }];
+        let bars = |condition: &Expression, place: ConditionPlace| {
+            condition.reads(&[VariableGroup::Goods])
+                && self.find_among(&gift, condition, cart, place, &|_| true).is_some()
+        };
+
+        let by_rule = rules.conditions.rules.iter().any(|(rule, condition)| {
+            // Such a rule says that the goods are not sold, as is usual for gifts.
+            let names_only_goods = condition.variables.iter().all(|one| one.group == VariableGroup::Goods);
+            rule.payment_methods.is_empty() && !names_only_goods && bars(condition, ConditionPlace::CheckoutRule)
+        });
+        let of_method = cart.method.and_then(|id| rules.pricing.set().shipping_methods.get(&id)?.condition.as_ref());
+        by_rule || of_method.is_some_and(|source| bars(&rules.conditions.get(source), ConditionPlace::ShippingMethod))
     }
 
     /// Returns the first line that `counts` and stands against a purchase, and whether the condition has failed
@@ -195,20 +218,31 @@ impl<'a> Judge<'a> {
         place: ConditionPlace,
         counts: &dyn Fn(SkuId) -> bool,
     ) -> Option<(SkuId, bool)> {
+        self.find_among(&cart.lines, condition, cart, place, counts)
+    }
+
+    fn find_among(
+        &self,
+        lines: &[JudgedLine<'_>],
+        condition: &Expression,
+        cart: &JudgedCart<'_>,
+        place: ConditionPlace,
+        counts: &dyn Fn(SkuId) -> bool,
+    ) -> Option<(SkuId, bool)> {
         let is_of_parcel = place == ConditionPlace::ShippingMethod;
         let is_outside = |sku| {
             is_of_parcel && condition.is_about_lines() && self.read(self.supply.needs_shipping(sku)) == Some(false)
         };
         let check = |line: &JudgedLine<'_>| {
-            let result = self.holds(condition, cart, line);
+            let result = self.holds(condition, cart, line, is_of_parcel);
             let is_against = result == Ok(!is_of_parcel) || result == Err(Doubt::Failed);
             (is_against && !is_outside(line.sku) && counts(line.sold_as)).then_some((line.sold_as, result.is_err()))
         };
         if !condition.is_about_lines() {
-            return check(cart.lines.first()?);
+            return check(lines.first()?);
         }
 
-        cart.lines.iter().find_map(|line| {
+        lines.iter().find_map(|line| {
             check(line).or_else(|| {
                 let mut components = self.supply.rules.policies.get(&line.sku)?.bundle.iter();
                 components.find_map(|one| {
@@ -218,13 +252,22 @@ impl<'a> Judge<'a> {
         })
     }
 
+    /// A guest's orders are not read, because the result would disclose them to anybody who enters the e-mail
+    /// address. So a guest gets the `favourable` result only if both a new and a returning buyer get it.
     fn holds(
         &self,
         condition: &Expression,
         cart: &JudgedCart<'_>,
         line: &JudgedLine<'_>,
+        favourable: bool,
     ) -> std::result::Result<bool, Doubt> {
-        condition.evaluate(&|variable| self.value(variable, cart, line)).map(|value| value.is_true())
+        let assuming = |is_guest_new: bool| {
+            condition.evaluate(&|variable| self.value(variable, cart, line, is_guest_new)).map(|value| value.is_true())
+        };
+
+        let as_new = assuming(true);
+        let is_open = as_new == Ok(favourable) && condition.names(VariableSource::IsNew) && self.customer().is_none();
+        if is_open { assuming(false) } else { as_new }
     }
 
     fn value<'b>(
@@ -232,9 +275,14 @@ impl<'a> Judge<'a> {
         variable: &ConditionVariable,
         cart: &'b JudgedCart<'_>,
         line: &'b JudgedLine<'_>,
+        is_guest_new: bool,
     ) -> Evaluated<'b> {
         use Datum::{Boolean, Integer, Text};
         use VariableSource as Of;
+
+        if line.is_gift && !variable.is_known_for_gifts() {
+            return Err(Doubt::Waiting);
+        }
 
         let ConditionVariable { key, kind, .. } = variable;
         let to = cart.address;
@@ -249,12 +297,12 @@ impl<'a> Judge<'a> {
             Of::Total => Integer(cart.parcel().map(|part| part.total.minor).sum()),
             Of::Shipping => {
                 let methods = &self.supply.rules.pricing.set().shipping_methods;
-                let method = cart.bill.and_then(|bill| methods.get(&bill.shipping.as_ref()?.method));
+                let method = cart.method.and_then(|id| methods.get(&id));
                 cart.entered(method.map(|method| Datum::text(&method.code)))?
             }
             Of::Field(FieldOwner::Order) => Datum::of_field(self.values.get(key), *kind),
 
-            Of::IsNew => Boolean(self.is_new()),
+            Of::IsNew => Boolean(self.customer().map_or(is_guest_new, |customer| self.is_new(customer))),
             Of::IsGuest => Boolean(self.customer().is_none()),
             Of::Email => {
                 let verified = self.customer().filter(|customer| customer.email_verified);
@@ -266,8 +314,7 @@ impl<'a> Judge<'a> {
                 Datum::of_field(self.customer().and_then(|one| one.fields.get(key)), *kind)
             }
 
-            Of::Country => cart.entered(to.map(|to| Datum::text(iso_code(&to.country))))?,
-            Of::Region => cart.entered(to.and_then(region_of).map(Datum::text))?,
+            Of::Country | Of::Region => cart.entered(to.and_then(|to| place_code(variable, to)).map(Datum::text))?,
             Of::Postcode => cart.entered(to.map(|to| Text(normal_postcode(&to.country, &to.postal_code).into())))?,
             Of::City => cart.entered(to.map(|to| Datum::text(&to.city)))?,
             Of::Street => {
@@ -291,9 +338,8 @@ impl<'a> Judge<'a> {
         })
     }
 
-    fn is_new(&self) -> bool {
-        let has_ordered = || self.supply.has_ordered(self.account, self.cart_email.as_deref(), self.placed);
-        *self.is_new.get_or_init(|| self.read(has_ordered()) == Some(false))
+    fn is_new(&self, customer: &Customer) -> bool {
+        *self.is_new.get_or_init(|| self.read(self.supply.has_ordered(customer, self.placed)) == Some(false))
     }
 
     fn agreed_index(&self) -> Option<u64> {
@@ -341,7 +387,19 @@ impl<'a> Judge<'a> {
     }
 }
 
-fn region_of(address: &Address) -> Option<&str> {
+pub(super) fn method_of(bill: Option<&Bill>) -> Option<Uid> {
+    Some(bill?.shipping.as_ref()?.method)
+}
+
+/// Returns the country or the region. Of the codes of one place, it prefers those that the condition names.
+pub(super) fn place_code<'a>(variable: &ConditionVariable, address: &'a Address) -> Option<&'a str> {
     let (country, named, postcode) = address.place();
-    named.or_else(|| region_by_postcode(country, None, postcode)).map(canonical_place)
+    let region = region_by_postcode(country, named, postcode).or(named).map(canonical_place);
+    let usual = if variable.source == VariableSource::Country { Some(iso_code(country)) } else { region };
+    let overseas: Option<&'a str> = overseas_code(country, postcode);
+    overseas
+        .into_iter()
+        .chain(place_codes(country, region))
+        .find(|code| variable.places.iter().any(|one| one == code))
+        .or(usual)
 }

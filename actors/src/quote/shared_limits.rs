@@ -78,25 +78,17 @@ impl Supply<'_> {
         Ok(QuotaUse { quota, amount: 1, limit: self.used(quota)? + 1 })
     }
 
-    /// Whether an account of the buyer has an order that counts and is older than `placed`, or an imported one.
-    pub(super) fn has_ordered(
-        &self,
-        buyer: Option<AccountId>,
-        cart_email: Option<&str>,
-        placed: Option<OrderId>,
-    ) -> Result<bool> {
+    /// Whether a customer has an order that counts and is older than `placed`, or an imported one. Other accounts
+    /// count only for a verified address, because the price would tell a stranger that they have ordered.
+    pub(super) fn has_ordered(&self, customer: &Customer, placed: Option<OrderId>) -> Result<bool> {
+        let buyer = customer.account_id;
         let has_order = |id, is_unproven| self.has_order(&OtherAccount { id, is_unproven }, placed);
-        let others = match (buyer, cart_email) {
-            (Some(buyer), _) if self.own.buyers.contains(&buyer) || has_order(buyer, false)? => return Ok(true),
-            (Some(buyer), _) => self.sharing_accounts(buyer, |other| has_order(other, true))?,
-            (None, Some(email)) => {
-                self.view
-                    .sharing_accounts(AccountId::NOBODY, Registration::Guest, email, |other| has_order(other, true))?
-            }
-            (None, None) => Vec::new(),
-        };
+        let has_own = self.own.buyers.contains(&buyer) || has_order(buyer, false)?;
+        if has_own || !customer.email_verified {
+            return Ok(has_own);
+        }
 
-        for other in others {
+        for other in self.sharing_accounts(buyer, |other| has_order(other, true))? {
             if self.has_order(&other, placed)? {
                 return Ok(true);
             }

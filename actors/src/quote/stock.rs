@@ -250,6 +250,12 @@ impl<'a> StoredAvailability<'a> {
         if refusal.is_some() { Ok(0) } else { self.supply.free_units(sku) }
     }
 
+    /// Whether an edited order has this gift already.
+    fn is_promised(&self, sku: SkuId) -> bool {
+        let agreed = self.supply.own.agreement.iter().filter_map(|agreed| agreed.order.bill());
+        agreed.flat_map(|bill| &bill.lines).any(|line| line.gift && line.sku == sku)
+    }
+
     fn read<T>(&self, result: Result<T>) -> Option<T> {
         result.map_err(|error| self.error.set(Some(error))).ok()
     }
@@ -277,9 +283,20 @@ impl Availability for StoredAvailability<'_> {
         self.judge.selects(&self.supply.rules.conditions.get(condition), &cart)
     }
 
+    fn bars_gift(&self, sku: SkuId, basket: &Basket, bill: &Bill) -> bool {
+        if self.supply.rules.conditions.is_empty() || self.is_promised(sku) {
+            return false;
+        }
+
+        let mut cart = JudgedCart::of_bill(bill, &|at| basket.lines[at].0.entries.as_slice(), self.address);
+        cart.method = basket.shipping_method;
+        // The cart must show the gifts that its order will have.
+        cart.is_final = self.address.is_some();
+        self.judge.bars_gift(sku, &cart)
+    }
+
     fn gift(&self, sku: SkuId, earlier: &[(SkuId, u32)]) -> Option<(Article, u64)> {
-        let agreed = self.supply.own.agreement.iter().filter_map(|agreed| agreed.order.bill());
-        let is_promised = agreed.flat_map(|bill| &bill.lines).any(|line| line.gift && line.sku == sku);
+        let is_promised = self.is_promised(sku);
         let gift = self.read(self.supply.sku(sku))?.filter(|sku| sku.terms.sellable || is_promised)?;
         let given = units_of(&self.supply.rules.policies, earlier.iter().copied());
         let taken = |sku: SkuId| self.purchased.get(&sku).unwrap_or(&0) + given.get(&sku).unwrap_or(&0);

@@ -17,7 +17,7 @@ use agora_storage::Result;
 use serde_json::json;
 
 use super::{
-    judge::{Judge, JudgedCart},
+    judge::{Judge, JudgedCart, method_of, place_code},
     supply::{QuoteError, Supply},
 };
 use crate::{
@@ -58,17 +58,20 @@ impl<'a> Hearing<'a> {
         Self { judge, cart, before: Some(order), is_partial: is_partial(order), for_visitor }
     }
 
-    /// Returns the first SKU that stands against the purchase, unless it did so before and in the same country.
+    /// Returns the first SKU that stands against the purchase, unless it did so before and in the same place.
     fn offender(&self, condition: &Expression, place: ConditionPlace) -> Option<SkuId> {
-        use VariableSource::{Country, Discounted, Subtotal, Total, Units, Weight};
+        use VariableSource::{Country, Discounted, Region, Subtotal, Total, Units, Weight};
         if self.is_partial && [Subtotal, Units, Weight, Discounted, Total].into_iter().any(|sum| condition.names(sum)) {
             return None;
         }
 
-        let country = self.cart.address.map(|to| &to.country);
-        let before =
-            self.before.filter(|order| !condition.names(Country) || order.address().map(|to| &to.country) == country);
-        let before = before.map(JudgedCart::of_order);
+        let has_moved = |order: &Order| {
+            condition.variables.iter().filter(|one| matches!(one.source, Country | Region)).any(|one| {
+                order.address().and_then(|old| place_code(one, old))
+                    != self.cart.address.and_then(|new| place_code(one, new))
+            })
+        };
+        let before = self.before.filter(|order| !has_moved(order)).map(JudgedCart::of_order);
         let is_new = |sku: SkuId| {
             let is_same = |old: SkuId| old == sku || !condition.is_about_lines();
             before.as_ref().is_none_or(|cart| self.judge.find(condition, cart, place, &is_same).is_none())
@@ -97,7 +100,7 @@ impl<'a> Hearing<'a> {
     fn shipping_refusal(&self, id: Uid) -> Option<CodedRefusal> {
         let rules = self.judge.supply.rules;
         let method = rules.pricing.set().shipping_methods.get(&id)?;
-        let before = self.before.filter(|order| method_of(order) == Some(id));
+        let before = self.before.filter(|order| method_of(order.bill()) == Some(id));
         Self { before, ..*self }
             .offender(&rules.conditions.get(method.condition.as_ref()?), ConditionPlace::ShippingMethod)?;
 
@@ -118,10 +121,6 @@ fn orders_in_parcel(view: &ReadView, order: &Order) -> Result<Vec<Order>> {
     orders.push(first);
     orders.retain(|order| order.status().holds_stock());
     Ok(orders)
-}
-
-fn method_of(order: &Order) -> Option<Uid> {
-    Some(order.bill()?.shipping.as_ref()?.method)
 }
 
 fn refusal(rule: &CheckoutRule, sku: Option<SkuId>) -> CodedRefusal {
@@ -218,10 +217,14 @@ impl ReadView {
             let judge = Judge::of_order(supply, order);
             let cart = moved();
             let hearing = Hearing::of_change(&judge, &cart, order, is_by_buyer);
-            let loses_method = method_of(order).and_then(|id| hearing.shipping_refusal(id)).is_some();
+            let loses_method = cart.method.and_then(|id| hearing.shipping_refusal(id)).is_some();
+            let mut gifts = order.bill().into_iter().flat_map(|bill| &bill.lines).filter(|line| line.gift);
+            let loses_gift = gifts.any(|gift| {
+                judge.bars_gift(gift.sku, &cart) && !judge.bars_gift(gift.sku, &JudgedCart::of_order(order))
+            });
             let refusal = hearing.checkout_rules().refusals.into_iter().next();
 
-            let verdict = refusal.map_or(Ok(!loses_promotion && !loses_method), Err);
+            let verdict = refusal.map_or(Ok(!loses_promotion && !loses_method && !loses_gift), Err);
             agreed.finish().and(judge.finish()).map(|()| verdict)
         })
     }

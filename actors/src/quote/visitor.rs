@@ -22,6 +22,7 @@ impl ShopRules {
             shipped: ShippedGoods::Purchased,
             is_address_judged: self.conditions.needs_address,
             is_postcode_judged: self.conditions.needs_postcode,
+            judged_regions: &self.conditions.regions,
         }
     }
 }

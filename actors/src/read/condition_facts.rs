@@ -13,7 +13,7 @@ use agora_domain::{
 use agora_storage::Result;
 
 use super::ReadView;
-use crate::conditions::{ConditionPlace, Datum, Doubt, Expression, GoodsFacts, VariableSource, condition_variables};
+use crate::conditions::{ConditionPlace, Datum, Doubt, Expression, GoodsFacts, VariableSource, stored_variables};
 
 impl ReadView {
     /// # Errors
@@ -46,7 +46,7 @@ impl ReadView {
             left.push(SummedLine { line: bought.line, units: units.quantity.into(), less_minor });
         }
 
-        let variables = condition_variables(&self.own_fields()?);
+        let variables = stored_variables(&self.own_fields()?);
         let parse = |source: &String| Expression::parse(source, ConditionPlace::CheckoutRule, &variables).ok();
         Ok(sources.into_iter().filter_map(parse).any(|condition| {
             left.iter().any(|SummedLine { line, .. }| {

@@ -233,6 +233,11 @@ pub trait Availability {
         vec![false; basket.lines.len()]
     }
 
+    /// Whether a checkout rule or the condition of the shipping method keeps a gift out of an unfinished bill.
+    fn bars_gift(&self, _sku: SkuId, _basket: &Basket, _bill: &Bill) -> bool {
+        false
+    }
+
     /// Returns a SKU and the units that are left beyond the purchased ones and the `earlier` gifts,
     /// with which a bundle can share components. `None` if the SKU is not for sale.
     fn gift(&self, sku: SkuId, earlier: &[(SkuId, u32)]) -> Option<(Article, u64)>;

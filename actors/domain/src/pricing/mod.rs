@@ -52,7 +52,10 @@ pub use self::{
         },
         rate_apps::{OnFailure, ShippingApp, TaxApp},
         scope::PromotionScope,
-        shipping::{DeliveryDays, ShippingMeasure, ShippingMethod, ShippingTemplate, ShippingZone, ZONE_REGIONS_MAX},
+        shipping::{
+            DeliveryDays, ShippingMeasure, ShippingMethod, ShippingTemplate, ShippingZone, ZONE_REGIONS_MAX,
+            overseas_code,
+        },
         status::RuleStatus,
         tax::{RateComponent, STANDARD_TAX_CLASS, TaxClass, TaxRate, TaxSettings, WHOLE_PPM},
         tax_policy::{TaxPolicy, TaxRegistration, TaxTerritory},

@@ -76,6 +76,8 @@ pub struct VisitorRules<'a> {
     /// Whether a condition reads the address, so that a visitor could avoid it by giving none.
     pub is_address_judged: bool,
     pub is_postcode_judged: bool,
+    /// The regions that conditions name.
+    pub judged_regions: &'a [String],
 }
 
 impl VisitorRules<'_> {
@@ -193,11 +195,11 @@ impl VisitorRules<'_> {
             || zones.any(|zone| zone.postcode_country().is_some_and(|of| iso_code(of) == iso_code(country)))
     }
 
-    /// Whether tax or shipping fees differ between the regions of a country.
+    /// Whether tax, shipping fees or conditions differ between the regions of a country.
     fn has_regional_rules(self, country: &str) -> bool {
         let templates = self.set.shipping_templates.values().filter(|_| self.shipped != ShippedGoods::Nothing);
         let zones = templates.flat_map(|template| &template.zones);
-        let mut places = zones.flat_map(|zone| &zone.regions).chain(self.set.tax.regions());
+        let mut places = zones.flat_map(|zone| &zone.regions).chain(self.set.tax.regions()).chain(self.judged_regions);
         places.any(|place| place.split_once('-').is_some_and(|(of, _)| of == country))
     }
 

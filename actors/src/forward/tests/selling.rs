@@ -30,7 +30,6 @@ pub fn purchase() -> Purchase {
         payment_method: Some(PaymentMethod::BankTransfer),
         manual: None,
         taxed_by: None,
-        cart_email: None,
         extras: None,
         queue_passes: vec![QueuePass {
             flash_sale: DOCUMENT,

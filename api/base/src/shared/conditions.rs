@@ -1,10 +1,12 @@
 //! Checks the conditions and surcharges in a request.
 
-use agora_actors::conditions::{ConditionPlace, ConditionVariable, Expression, ExpressionFault, condition_variables};
+use agora_actors::conditions::{
+    ConditionPlace, ConditionVariable, Expression, ExpressionFault, condition_variables, stored_variables,
+};
 use agora_domain::{
     check::Check,
     fields::{FieldOwner, OwnField},
-    pricing::CONDITION_CHARS_MAX,
+    pricing::{CONDITION_CHARS_MAX, RuleStatus},
 };
 
 use crate::{forms::RuleReader, request::body::pointer_step, response::problem::ApiResult};
@@ -31,12 +33,19 @@ pub fn check_condition(
     at: &str,
     source: Option<&str>,
     place: ConditionPlace,
+    status: RuleStatus,
 ) -> ApiResult<()> {
     if let Some(source) = source {
-        let variables = condition_variables(&reader.rows.own_fields()?);
+        let variables = known_variables(reader, status)?;
         read_expression(reader.check, &format!("{}{at}", reader.root), source, place, &variables);
     }
     Ok(())
+}
+
+/// A removed choice must not keep anybody from pausing a rule that names it.
+fn known_variables(reader: &RuleReader<'_>, status: RuleStatus) -> ApiResult<Vec<ConditionVariable>> {
+    let fields = reader.rows.own_fields()?;
+    Ok(if status == RuleStatus::Active { condition_variables(&fields) } else { stored_variables(&fields) })
 }
 
 /// Checks the condition and the surcharges of an own field.
@@ -45,9 +54,10 @@ pub fn check_condition(
 /// 500 when rows cannot be read. Mistakes are reported to `reader`.
 pub fn check_field(reader: &mut RuleReader<'_>, field: &OwnField) -> ApiResult<()> {
     let place = if field.on == FieldOwner::Order { ConditionPlace::OrderField } else { ConditionPlace::LineField };
-    check_condition(reader, "/condition", field.condition.as_deref(), place)?;
+    let status = if field.archived { RuleStatus::Paused } else { RuleStatus::Active };
+    check_condition(reader, "/condition", field.condition.as_deref(), place, status)?;
 
-    let mut variables = condition_variables(&reader.rows.own_fields()?);
+    let mut variables = known_variables(reader, status)?;
     variables.extend(ConditionVariable::own_value(field));
     for (currency, source) in &field.surcharge {
         let at = format!("{}/surcharge{}", reader.root, pointer_step(currency));

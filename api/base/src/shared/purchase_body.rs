@@ -125,7 +125,6 @@ impl Call {
             items: items?,
             manual: None,
             taxed_by: None,
-            cart_email: None,
             extras: PurchaseExtras::of(fields.unwrap_or_default(), values?),
         })
     }

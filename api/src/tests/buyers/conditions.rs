@@ -91,22 +91,114 @@ async fn only_one_of_simultaneous_orders_is_the_first() {
     assert_eq!([0_usize, 1].map(|row| total(&batch["results"][row]["order"])), [900, 1_000]);
 }
 
-// Sylius/Sylius#5351, #13269: a guest who was not stored yet had no first order.
+// Sylius/Sylius#5351, #13269: a guest who was not stored yet was judged differently.
 #[tokio::test]
-async fn a_guest_is_new_unless_the_address_has_ordered_and_pays_what_the_cart_has_shown() {
+async fn a_guest_neither_gains_by_a_first_order_nor_learns_who_has_ordered() {
     let (bench, tea) = open_shop().await;
     offer(&bench, "customer.is_new").await;
     let (ada, _) = Shopper::customer(&bench, "ada@example.com").await;
     ada.put(&tea, 1).await;
-    ada.check_out(mock()).await.expect(201);
+    assert_eq!(total(&ada.check_out(mock()).await.expect(201)), 900);
+    rule(&bench, "cart.quantity == (2 if customer.is_new else 3)", json!({})).await;
 
-    for (email, expected) in [("ada@example.com", 1_000), ("bob@example.com", 900), ("bob@example.com", 1_000)] {
+    for email in ["ada@example.com", "bob@example.com", "bob@example.com"] {
         let guest = Shopper::guest(&bench).await;
-        assert_eq!(total(&guest.put(&tea, 1).await["quote"]), 900);
-        let cart = guest.send(change(&guest.cart, json!({"email": email}))).await.expect(200);
-        let order = guest.check_out(merge([mock(), json!({"email": email})])).await.expect(201);
-        assert_eq!([total(&cart["quote"]), total(&order)], [expected; 2], "{email}");
+        let body = merge([mock(), json!({"email": email})]);
+        guest.send(change(&guest.cart, json!({"email": email}))).await.expect(200);
+        for quantity in [2, 3] {
+            guest.put(&tea, quantity).await;
+            guest.check_out(body.clone()).await.problem(409, "CHECKOUT_RULE");
+        }
+
+        let cart = guest.put(&tea, 1).await;
+        let order = guest.check_out(body).await.expect(201);
+        assert_eq!([total(&cart["quote"]), total(&order)], [1_000; 2], "{email}");
     }
+}
+
+#[tokio::test]
+async fn a_region_cannot_be_omitted_or_disguised() {
+    let (bench, tea) = open_shop().await;
+    rule(&bench, "address.region in ['US-NY', 'ES-CN', 'US-PR'] or address.country in ['HK', 'RE']", json!({})).await;
+    let (ada, _) = Shopper::customer(&bench, "ada@example.com").await;
+    ada.put(&tea, 1).await;
+    check_invalid(&ada.check_out(merge([mock(), to("ES")])).await, "/address/region");
+
+    for (country, region, postcode) in [
+        ("US", Some("US-NJ"), "10001"),
+        ("ES", Some("ES-TF"), ""),
+        ("PR", None, ""),
+        ("FR", None, "97400"),
+        ("ES", Some("ES-M"), "35001"),
+        ("CN", Some("CN-HK"), ""),
+    ] {
+        let mut body = merge([mock(), to(country)]);
+        body["address"]["region"] = json!(region);
+        body["address"]["postal_code"] = postcode.into();
+        ada.check_out(body).await.problem(409, "CHECKOUT_RULE");
+    }
+
+    let order = ada.check_out(merge([mock(), to("FR")])).await.expect(201);
+    check_invalid(&ada.send(step(&order, "address", to("ES"))).await, "/address/region");
+}
+
+// PrestaShop/PrestaShop#23751: the gift did not follow a change of the carrier.
+#[tokio::test]
+async fn a_forbidden_gift_is_left_out_and_does_not_move_with_its_order() {
+    let (bench, tea) = open_shop().await;
+    let (knife, _) = knife(&bench, json!({})).await;
+    let gift = json!({"code": "GIFT", "type": "GIFT", "min_minor": 1_000, "gifts": items(&[(&knife, 1)])});
+    let by_sum = merge([gift.clone(), json!({"condition": "cart.quantity > 1"})]);
+    check_invalid(&bench.write(post(PROMOTIONS, by_sum)).await, "/condition");
+    create(&bench, PROMOTIONS, gift).await;
+    for condition in [NO_KNIVES, "'knife' in line.product.tags", "'knife' in line.product.tags and line.quantity < 6"] {
+        rule(&bench, condition, json!({})).await;
+    }
+
+    let (ada, _) = Shopper::customer(&bench, "ada@example.com").await;
+    ada.put(&tea, 1).await;
+    let cart = ada.send(change(&ada.cart, json!({"destination": {"country": "GB"}}))).await.expect(200);
+    assert_eq!(cart["quote"]["rejected"][0]["reason"], "GIFT_NOT_DELIVERABLE");
+    assert_eq!(column(&ada.check_out(merge([mock(), to("GB")])).await.expect(201)["lines"], "sku_id"), json!([tea]));
+
+    let bob = bench.account(100_000).await;
+    let order = place(&bench, &bob, &[(&tea, 1)], to("FR")).await.expect(201);
+    bench.write(step(&order, "address", to("GB"))).await.problem(409, "PRICE_CHANGED");
+    rule(&bench, &NO_KNIVES.replace("GB", "FR"), json!({})).await;
+    let edited = bench.write(edit(&order, &[(&tea, 2)])).await.expect(200);
+    assert_eq!(column(&edited["lines"], "sku_id"), json!([tea, knife]));
+
+    let template = json!({"code": "FREE", "by": "WEIGHT", "zones": [{"regions": ["*"], "first_fee_minor": 0}]});
+    let (_, template) = create(&bench, "/api/v2/shipping-templates", template).await;
+    for (code, tag, expected) in [("AIR", "knife", json!([tea])), ("ROAD", "glass", json!([tea, knife]))] {
+        let method =
+            json!({"code": code, "template_id": template, "condition": format!("'{tag}' not in line.product.tags")});
+        let (_, id) = create(&bench, "/api/v2/shipping-methods", method).await;
+        let order = place(&bench, &bob, &[(&tea, 1)], merge([to("DE"), json!({"shipping_method_id": id})])).await;
+        assert_eq!(column(&order.expect(201)["lines"], "sku_id"), expected);
+    }
+}
+
+#[tokio::test]
+async fn a_misspelt_choice_is_not_saved_and_a_removed_one_breaks_no_rule() {
+    let (bench, tea) = open_shop().await;
+    let field =
+        json!({"on": "product", "key": "steel", "type": "choice", "label": "Steel", "choices": ["Inox", "Carbon"]});
+    let (field, _) = create(&bench, "/api/v2/fields", field).await;
+    create(&bench, "/api/v2/fields", json!({"on": "order", "key": "day", "type": "date", "label": "Day"})).await;
+    for (condition, advice) in [
+        ("line.product.fields.steel == 'Carbn'", "at character 30: 'Carbn' is unknown: did you mean 'Carbon'"),
+        ("line.product.fields.steel in ['', 'Inox', 'CARBON']", "did you mean 'Carbon'"),
+        ("cart.fields.day > '24.12.2027'", "a date such as '2027-01-31'"),
+    ] {
+        let problem = bench.write(post(RULES, json!({"reject_if": condition, "message": "No."}))).await.expect(400);
+        assert!(text(&problem["errors"][0]["message"]).ends_with(advice), "{problem}");
+    }
+
+    let path = rule(&bench, "line.product.fields.steel == 'Carbon'", json!({"applies_to": "ALL"})).await;
+    amend(&bench, &field, json!({"choices": ["Inox"]})).await;
+    bench.place(&bench.account(1_000).await, &[(&tea, 1)]).await.expect(201);
+    amend(&bench, &path, json!({"status": "PAUSED"})).await;
 }
 
 // shopware/shopware#5007, PrestaShop/PrestaShop#35287: later changes of promotion or product removed the discount.
@@ -378,4 +470,28 @@ async fn a_client_that_cannot_read_customers_cannot_probe_them_with_a_condition(
             bench.send(with(post("/api/v2/conditions/try", body.clone()), token)).await.expect(status);
         }
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_rule_sees_a_flash_sale_and_tax_and_a_trial_sees_nothing_erased() {
+    let (bench, tea) = open_shop().await;
+    let tax = json!({"classes": [{"code": "standard", "rates": [{"country": "FR", "rate_ppm": 100_000}]}]});
+    for (path, body) in [("/api/v2/config/tax", tax), ("/api/v2/config/trade", json!({"prices_include_tax": false}))] {
+        bench.write(ask(Method::PUT, path).json(&body).header("if-match", "*")).await.expect(200);
+    }
+    create(&bench, "/api/v2/flash-sales", json!({"code": "HALF", "sku_id": tea, "price_minor": 500, "quota": 5})).await;
+    rule(&bench, "cart.discounted_minor != 500 or cart.total_minor != 550", json!({"applies_to": "ALL"})).await;
+
+    let ada = bench.account(550).await;
+    place(&bench, &ada, &[(&tea, 1)], to("DE")).await.problem(409, "CHECKOUT_RULE");
+    let order = place(&bench, &ada, &[(&tea, 1)], to("FR")).await.expect(201);
+    for (name, body) in [("pay", json!({"provider": "balance"})), ("ship", json!({})), ("confirm-receipt", json!({}))] {
+        bench.write(step(&order, name, body)).await.expect(200);
+    }
+    let trial = post("/api/v2/conditions/try", json!({"place": "CHECKOUT_RULE", "condition": "'1' in address.street"}));
+    assert_eq!(bench.send(trial.clone()).await.expect(200)["matched"], 1);
+
+    let erasure = bench.write(post(&format!("/api/v2/customers/{ada}/erase"), json!({}))).await.expect(202);
+    bench.until(&format!("/api/v2/erasures/{}", text(&erasure["id"])), |erasure| erasure["status"] != "RUNNING").await;
+    assert_eq!(bench.send(trial).await.expect(200)["matched"], 0);
 }

@@ -329,6 +329,19 @@ async fn a_change_of_address_keeps_the_guest_orders_so_far_with_their_messages()
     assert!(frames.iter().all(|frame| frame["data"]["order_no"] != missed && frame["data"]["order_no"] != later));
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn only_the_owner_of_an_address_sees_by_the_price_that_its_guest_has_ordered() {
+    let (bench, mut inboxes, tea) = mailing_shop().await;
+    let promotion = json!({"code": "NEW", "type": "FIXED", "off_minor": 1, "condition": "customer.is_new"});
+    bench.write(post("/api/v2/promotions", promotion)).await.expect(201);
+    guest_order(&bench, &tea).await;
+    let (ada, _) = Shopper::customer(&bench, ADA).await;
+    assert_eq!(ada.put(&tea, 1).await["quote"]["rejected"], json!([]));
+
+    ada.send(confirm("verify-email", &inboxes.token(ADA, "#verify=").await)).await.expect(200);
+    assert_eq!(ada.put(&tea, 2).await["quote"]["rejected"][0]["reason"], "CONDITION");
+}
+
 /// Registers and verifies a customer, and returns it with the id of its account.
 async fn verified_ada<'a>(bench: &'a Bench, inboxes: &mut Inboxes) -> (Shopper<'a>, String) {
     let (ada, account) = Shopper::customer(bench, ADA).await;

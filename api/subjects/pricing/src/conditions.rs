@@ -83,7 +83,7 @@ static FORM: Form<CheckoutRule> = Form::new(checked);
 
 fn checked(rule: CheckoutRule, reader: &mut RuleReader<'_>) -> ApiResult<CheckoutRule> {
     reader.report(rule.faults());
-    check_condition(reader, "/reject_if", Some(&rule.reject_if), ConditionPlace::CheckoutRule)?;
+    check_condition(reader, "/reject_if", Some(&rule.reject_if), ConditionPlace::CheckoutRule, rule.status)?;
     Ok(rule)
 }
 

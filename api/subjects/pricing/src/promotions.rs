@@ -82,7 +82,16 @@ static FORM: Form<Promotion> = Form::new(checked).checking_changes(check_change)
 
 fn checked(promotion: Promotion, reader: &mut RuleReader<'_>) -> ApiResult<Promotion> {
     reader.report(promotion.faults());
-    check_condition(reader, "/condition", promotion.condition.as_deref(), ConditionPlace::Promotion)?;
+    check_condition(reader, "/condition", promotion.condition.as_deref(), ConditionPlace::Promotion, promotion.status)?;
+
+    // A refund withholds the price of a gift only by the promotion's own minimums.
+    let is_gift_returnable = !promotion.gifts.is_empty() && promotion.gift_is_kept != Some(true);
+    let condition = promotion.condition.as_deref().unwrap_or_default();
+    let has_sum = ["cart.subtotal_minor", "cart.quantity", "line.quantity"].iter().any(|sum| condition.contains(*sum));
+    if is_gift_returnable && has_sum {
+        let message = "a return would not take this gift back: use min_minor or min_quantity, or set gift_is_kept";
+        reader.wrong("/condition", "INVALID", message);
+    }
     Ok(promotion.with_defaults())
 }
 

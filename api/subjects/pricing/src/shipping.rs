@@ -74,7 +74,7 @@ static METHOD_FORM: Form<ShippingMethod> = Form::new(checked_method);
 static FLAT_FORM: Form<FlatFee> = Form::plain();
 
 fn checked_method(method: ShippingMethod, reader: &mut RuleReader<'_>) -> ApiResult<ShippingMethod> {
-    check_condition(reader, "/condition", method.condition.as_deref(), ConditionPlace::ShippingMethod)?;
+    check_condition(reader, "/condition", method.condition.as_deref(), ConditionPlace::ShippingMethod, method.status)?;
     if let Some(app) = &method.app {
         check_app(reader, "/app/app_id", app.app_id, AppCapability::ShippingRates)?;
     }

@@ -200,7 +200,7 @@ pub struct ShippingTemplate {
     pub overseas_apart: bool,
 }
 
-fn overseas_code(country: &str, postcode: &str) -> Option<&'static str> {
+pub fn overseas_code(country: &str, postcode: &str) -> Option<&'static str> {
     OVERSEAS.iter().find_map(|&(mother, pattern, own)| {
         (mother == iso_code(country) && postcode_matches(mother, pattern, postcode)).then_some(own)
     })
