@@ -46,6 +46,18 @@ test('a merchant clicks a minimum order for one country together, and a buyer re
   await page.goto(`${home}/cart`);
   await see(message);
   await follow('Go to checkout');
+  await page.getByLabel('Country or region').waitFor();
+  await see(message);
   await page.getByLabel('Country or region').selectOption('DE');
   await page.getByText(message).waitFor({ state: 'detached' });
+});
+
+test('a guest is invited to sign in for the discount on a first order', async running => {
+  const offer = { code: `FIRST-${run}`, type: 'PERCENT', off_bps: 1000, condition: 'customer.is_new' };
+  const { id } = await api('POST', '/promotions', offer);
+  running.after(() => api('DELETE', `/promotions/${id}`, undefined, { 'if-match': '*' }));
+
+  await beginToBuy(await product());
+  await page.goto(`${home}/cart`);
+  await see('such as those for a first order');
 });

@@ -238,7 +238,7 @@ export function couponReason({ reason, needed, have, by }, quote) {
     case 'GIFT_OUT_OF_STOCK':
       return t('The gift is out of stock.');
     case 'GIFT_NOT_DELIVERABLE':
-      return t('We can’t send the gift to this address.');
+      return t('We can’t send the gift to this address, or by this method.');
     case 'DISCOUNT_CAP':
       return t('Your order already has the largest possible discount.');
     case 'NO_EFFECT':
@@ -253,7 +253,8 @@ export function missedOffer({ code, coupon_code, reason }, quote) {
   if (coupon_code) return;
   const name = quote.promotion_names[code];
   if (reason === 'CUSTOMER_LIMIT') return t('“{name}” does not apply: this order would exceed its limit per customer.', { name });
-  if (reason === 'GIFT_NOT_DELIVERABLE') return t('“{name}” does not apply: we can’t send the gift to this address.', { name });
+  if (reason === 'GIFT_NOT_DELIVERABLE')
+    return t('“{name}” does not apply: we can’t send the gift to this address, or by this method.', { name });
   if (['USES_EXHAUSTED', 'BUDGET_EXHAUSTED', 'GIFT_OUT_OF_STOCK'].includes(reason))
     return t('“{name}” does not apply: not enough of this offer is left.', { name });
 }

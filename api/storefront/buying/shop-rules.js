@@ -3,7 +3,7 @@
 /**
  * `tax_area` is null without a tax policy. In `postcode_countries`, a tax or a fee depends on the postcode.
  * @type {{ consumer: any, tax_area?: string[] | null, postcode_countries?: string[], untaxes_businesses?: boolean, judges_address?: boolean,
- *   prices_by_street?: boolean, collects_in_britain?: boolean }}
+ *   rewards_sign_in?: boolean, needs_history?: boolean, prices_by_street?: boolean, collects_in_britain?: boolean }}
  */
 export const shopRules = JSON.parse(document.querySelector('[data-rules]')?.getAttribute('data-rules') ?? '{"consumer":{}}');
 

@@ -10,9 +10,10 @@ import { Totals } from './bill.js';
 import { cart, changeCart, couponRejection } from './cart.js';
 import { Failure, Notice, link, useAction } from './page.js';
 import { couponReason, missedOffer } from './reasons.js';
+import { shopRules } from './shop-rules.js';
 
 /** Reasons that other items, an address or a shipping method can remove. Such a coupon stays in the cart. */
-const WITHIN_REACH = ['MIN_SPEND', 'MIN_QUANTITY', 'NO_MATCHING_ITEM', 'NO_EFFECT', 'GIFT_NOT_DELIVERABLE'];
+const WITHIN_REACH = ['MIN_SPEND', 'MIN_QUANTITY', 'NO_MATCHING_ITEM', 'NO_EFFECT', 'GIFT_NOT_DELIVERABLE', 'CONDITION'];
 
 /** Returns the warnings of the cart and of its quote. @returns {any[]} */
 export const warnings = () =>
@@ -35,6 +36,7 @@ export function Summary() {
   const { quote, needs_shipping } = cart.value;
   if (!quote) return null;
   const { destination: to } = cart.value;
+  const missesOffer = shopRules.rewards_sign_in && isRejected('CONDITION');
   const isEstimate = !!quote.taxes && (!to || (to.country === 'US' && !to.postal_code) || (to.country === 'CA' && !to.region));
   return html`
     <div class="summary">
@@ -46,6 +48,14 @@ export function Summary() {
         <p class="small dim line">
           ${t('Unpaid orders count towards the limit. If you have one, pay or cancel it.')}
           ${customer.value && html`<a href=${`${link('/account')}#orders`}>${t('Orders')}</a>`}
+        </p>
+      `}
+      ${!customer.value && (missesOffer || shopRules.needs_history) && html`
+        <p class="small dim line" data-wrap>
+          ${missesOffer
+            ? t('Some offers, such as those for a first order, need an account.')
+            : t('With an account, you may have more ways to order and pay.')}
+          <a href=${link('/account', { next: 'checkout' })}>${t('Sign in')}</a>
         </p>
       `}
       <${Coupons} />

@@ -63,7 +63,7 @@ pub fn page(visit: &Visit, which: BuyingPage, rows: &StoreRows) -> ApiResult<(Pa
     let country_rules = country_rules(rows)?;
     let prefixes = rows.order_prefixes()?;
     let main = html! {
-        div data-module=(module_address(module)) data-country=(set.trade.country) data-regions=(regions(set))
+        div data-module=(module_address(module)) data-country=(set.trade.country) data-regions=(regions(rules))
             data-countries=(rules.checkout.countries.join(" ")) data-options=[options]
             data-destinations=(Vec::from_iter(rules.for_visitors().destinations()).join(" "))
             data-territories=[(which == BuyingPage::Checkout).then(|| SAME_PLACES.concat().join(" "))]
@@ -153,6 +153,7 @@ fn country_rules(rows: &StoreRows) -> ApiResult<String> {
     let shown = json!({
         "consumer": rules.consumer, "tax_area": tax_area, "postcode_countries": by_postcode,
         "untaxes_businesses": untaxes_businesses, "prices_by_street": set.has_rate_apps(),
+        "rewards_sign_in": rules.conditions.rewards_sign_in, "needs_history": rules.conditions.needs_history,
         "judges_address": rules.conditions.reads_address, "collects_in_britain": collects_in_britain,
     });
     Ok(shown.to_string())
@@ -164,10 +165,11 @@ fn queues(set: &RuleSet) -> String {
     queued.map(|(id, _)| DocumentId::<FlashSale>::from(*id).to_string()).collect::<Vec<_>>().join(" ")
 }
 
-/// Returns the codes of the places that have a tax rate or a shipping fee of their own.
-fn regions(set: &RuleSet) -> String {
-    let taxed = set.tax.regions();
+/// Returns the codes of the places that have a tax rate, a shipping fee or a condition of their own.
+fn regions(rules: &ShopRules) -> String {
+    let set = rules.pricing.set();
+    let ruled = set.tax.regions().chain(&rules.conditions.regions);
     let zones = set.shipping_templates.values().flat_map(|template| &template.zones);
-    let codes: BTreeSet<&str> = zones.flat_map(|zone| &zone.regions).chain(taxed).map(String::as_str).collect();
+    let codes: BTreeSet<&str> = zones.flat_map(|zone| &zone.regions).chain(ruled).map(String::as_str).collect();
     Vec::from_iter(codes).join(" ")
 }
