@@ -18,6 +18,7 @@ const builtIn = () => [
   ['not customer.is_new', t('The buyer has ordered before')],
   ['customer.is_guest', t('The buyer is a guest')],
   ['not customer.is_guest', t('The buyer is signed in')],
+  ["customer.verified_email != ''", t('The buyer’s e-mail address is verified')],
   ['$ in customer.tags', t('The customer has the tag'), 'text'],
   ['$ not in customer.tags', t('The customer lacks the tag'), 'text'],
   ['address.country in $', t('The country is one of'), 'countries'],

@@ -90,6 +90,13 @@ export function ConditionEditor({ place, label, value, onInput, fault, help, cur
           ${variables.map(one => one.name).join(' · ')}
         </p>
       `}
+      ${value?.includes('customer.is_new') && html`
+        <p class="small dim">
+          ${place === 'CHECKOUT_RULE'
+            ? t('Guests count as both new and returning buyers.')
+            : t('Buyers must sign in for this, because a guest’s earlier orders are private.')}
+        </p>
+      `}
       ${clicked && (!!value || isWriting) && html`
         <div>
           <button type="button" class="btn" data-kind="quiet" data-size="s" onClick=${() => setWriting(!isWriting)}>
