@@ -4,15 +4,16 @@ use agora_domain::{
     AccountEvent, AccountId, AccountKind, Change, Kind, SkuId, Uid,
     agents::Agent,
     buyers::{
-        BuyerRequest, Cart, CartAction, CartLine, CartStatus, Customer, CustomerAction, ExceptionConsent, NewGuest,
-        Registration, SeenPrice,
+        BuyerRequest, Cart, CartAction, CartLine, CartStatus, Customer, CustomerAction, ExceptionConsent,
+        MovedCustomer, NewGuest, PasswordReset, Registrant, Registration, SeenPrice,
     },
-    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
+    document::{CodedRefusal, DocumentBody, DocumentId, DocumentOperation, DocumentRequest, RefusalCode},
     id::PrefixedId,
     privacy::Redaction,
     purchase::{NamedAgent, Purchase},
     transaction::Outcome,
 };
+use serde_json::json;
 
 use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt},
@@ -36,13 +37,25 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &BuyerRequest) -> 
             open_account(checkout, moved.account_name(), Customer::moved_in(new_id(), moved)).await
         }
         BuyerRequest::Create { customer: given, password_hash, by_staff } => {
-            let mut customer = Customer::moved_in(new_id(), given);
-            customer.imported = None;
-            if let Some(password_hash) = password_hash.clone() {
-                let set = customer.perform(CustomerAction::ResetPassword { password_hash, by_staff: by_staff.clone() });
-                customer = set.map_err(|refusal| Halt::Refuse(refusal.into(), 0))?.0;
-            }
+            let customer = entered_by_shop(new_id(), given, password_hash.clone(), by_staff.clone())?;
             open_account(checkout, given.account_name(), customer).await
+        }
+        BuyerRequest::CreateWithFields { customer: given, password_hash, by_staff, fields } => {
+            let mut customer = entered_by_shop(new_id(), given, password_hash.clone(), by_staff.clone())?;
+            customer.fields.clone_from(fields);
+            open_account(checkout, given.account_name(), customer).await
+        }
+        BuyerRequest::RegisterWithFields(given) => {
+            let Registrant { email, name, phone, password_hash, referrer, fields } = &**given;
+            let referrer_id = referrer.map(DocumentId::from);
+            if let Some(agent) = referrer_id {
+                check_approved(checkout, agent)?;
+            }
+
+            let mut customer = Customer::with_email(new_id(), email, phone, password_hash.clone());
+            customer.referrer_id = referrer_id;
+            customer.fields.clone_from(fields);
+            open_account(checkout, name, customer).await
         }
         BuyerRequest::SignUp { name, identities } => {
             let account = new_id();
@@ -74,6 +87,34 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &BuyerRequest) -> 
             check_out(checkout, *cart, *version, purchase, Some(guest)).await
         }
     }
+}
+
+fn entered_by_shop(
+    id: AccountId,
+    given: &MovedCustomer,
+    password_hash: Option<String>,
+    by_staff: Option<PasswordReset>,
+) -> FlowResult<Customer> {
+    let mut customer = Customer::moved_in(id, given);
+    customer.imported = None;
+    let Some(password_hash) = password_hash else { return Ok(customer) };
+
+    let set = customer.perform(CustomerAction::ResetPassword { password_hash, by_staff });
+    Ok(set.map_err(|refusal| Halt::Refuse(refusal.into(), 0))?.0)
+}
+
+/// Checks that an agent can be a parent or a referrer.
+pub(super) fn check_approved(checkout: &Checkout<'_>, id: DocumentId<Agent>) -> FlowResult<()> {
+    let rows = ReadView::of(checkout.rows.as_ref())?;
+    let refusal = match rows.content::<Agent>(id.uid())? {
+        Some(agent) if agent.is_approved() => return Ok(()),
+        Some(_) => {
+            let detail = format!("{id} has only applied, and cannot have a team or buyers: approve it first");
+            CodedRefusal::new(RefusalCode::InvalidTransition, detail, &json!({"agent_id": id}))
+        }
+        None => CodedRefusal::not_found(Agent::KIND.name, &id.to_string()),
+    };
+    Err(Halt::Refuse(refusal.into(), rows.index()))
 }
 
 pub(super) async fn open_account(checkout: &Checkout<'_>, name: &str, customer: Customer) -> FlowResult<Decided> {

@@ -28,7 +28,7 @@ pub use self::{
         PAST_LINES_MAX, PAST_PARCELS_MAX, PastLine, PastOrder, PastParcel, PastPaymentStatus, PastShippingStatus,
     },
     past_order_lists::{PastOrderList, PastOrderTerm},
-    request::{BuyerRequest, NewGuest},
+    request::{BuyerRequest, NewGuest, Registrant},
     session::CustomerSession,
     sign_in_settings::{SignInSettings, WechatApp, WechatAppKind},
     tax_exemption::TaxExemption,

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::{customer::PasswordReset, identity::ProvenIdentity, moved_customer::MovedCustomer};
 use crate::{
     document::{AUDIT_LEVEL, SELLING_LEVEL, TERMS_LEVEL},
+    fields::FieldValues,
     id::{SkuId, Uid},
     privacy::Redaction,
     purchase::Purchase,
@@ -45,6 +46,15 @@ pub enum BuyerRequest {
     /// Performs a visitor's [`super::CartAction::SetLine`] with the price in the leader's rows, so that
     /// the node that sends it need not be up to date.
     SetCartLine { cart: Uid, sku_id: SkuId, quantity: u32, now_ms: i64 },
+    /// Creates the account of somebody who has entered values of own fields.
+    RegisterWithFields(Box<Registrant>),
+    /// Like [`Self::Create`], with values of own fields.
+    CreateWithFields {
+        customer: Box<MovedCustomer>,
+        password_hash: Option<String>,
+        by_staff: Option<PasswordReset>,
+        fields: FieldValues,
+    },
 }
 
 /// Sent between nodes, so its fields must never change.
@@ -54,13 +64,28 @@ pub struct NewGuest {
     pub name: String,
 }
 
+/// Sent between nodes, so its fields must never change.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Registrant {
+    pub email: String,
+    pub name: String,
+    pub phone: String,
+    pub password_hash: Option<String>,
+    /// The agent whose invitation was used.
+    pub referrer: Option<Uid>,
+    pub fields: FieldValues,
+}
+
 impl BuyerRequest {
     pub(crate) fn required_level(&self) -> u32 {
         match self {
             Self::Register { .. } | Self::MergeCarts { .. } => SELLING_LEVEL,
             Self::CheckOut { purchase, .. } => purchase.required_level(),
             Self::MoveIn(_) | Self::Create { .. } | Self::SignUp { .. } | Self::Rewrite { .. } => AUDIT_LEVEL,
-            Self::CheckOutAsNewGuest { .. } | Self::SetCartLine { .. } => TERMS_LEVEL,
+            Self::CheckOutAsNewGuest { .. }
+            | Self::SetCartLine { .. }
+            | Self::RegisterWithFields(_)
+            | Self::CreateWithFields { .. } => TERMS_LEVEL,
         }
     }
 }

@@ -18,7 +18,7 @@ use serde_json::json;
 use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt},
     flows::{
-        buyers::open_account,
+        buyers::{check_approved, open_account},
         document_grants::{again_if_refused, failed, use_document},
         documents::{begin_with, create, json_of, perform, perform_on, write_also, written},
         rule_checks::refuse,
@@ -127,20 +127,6 @@ impl AccountHolder {
 fn versioned<T: DocumentBody>(rows: &ReadView, id: Uid) -> FlowResult<Option<(T, u64)>> {
     let Some(document) = rows.document::<T>(id.into())? else { return Ok(None) };
     Ok(Some((document.read().map_err(|error| failed(error.to_string()))?, document.version)))
-}
-
-/// Checks that an agent can be a parent or a referrer.
-fn check_approved(checkout: &Checkout<'_>, id: DocumentId<Agent>) -> FlowResult<()> {
-    let rows = ReadView::of(checkout.rows.as_ref())?;
-    let refusal = match rows.content::<Agent>(id.uid())? {
-        Some(agent) if agent.is_approved() => return Ok(()),
-        Some(_) => {
-            let detail = format!("{id} has only applied, and cannot have a team or buyers: approve it first");
-            CodedRefusal::new(RefusalCode::InvalidTransition, detail, &json!({"agent_id": id}))
-        }
-        None => CodedRefusal::not_found(Agent::KIND.name, &id.to_string()),
-    };
-    Err(Halt::Refuse(refusal.into(), rows.index()))
 }
 
 async fn appoint(checkout: &Checkout<'_>, new: &NewAgent, tier: Option<&str>, is_at_top: bool) -> FlowResult<Decided> {

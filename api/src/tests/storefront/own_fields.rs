@@ -82,6 +82,11 @@ async fn sencha(bench: &Bench) -> Value {
     bench.write(changing("products", &made, json!({"variants": variants}))).await.expect(200)
 }
 
+/// A second transaction could fail, so the event of the creation must have everything.
+async fn check_created_with(bench: &Bench, parts: &[&str]) {
+    contains(&read(bench, "events?types=buyers.customer.created").await.to_string(), parts);
+}
+
 fn all_values(product: &Value) -> Value {
     json!([product["fields"], product["variants"][0]["fields"], product["variants"][1]["fields"]])
 }
@@ -261,8 +266,15 @@ async fn a_customer_enters_only_own_values_and_cannot_guess_hidden_ones() {
     let person = json!({"email": "ada@example.com", "password": "a long password", "name": "Ada"});
     let register = |more: Value| post("/api/v2/auth/register", merge([person.clone(), more])).without("authorization");
     assert_eq!(fault(&bench.send(register(json!({}))).await), "/fields/trade REQUIRED");
-    let ada = bench.send(register(json!({"fields": {"trade": "Cook"}}))).await.expect(201);
+    // vendurehq/vendure#5180: a registration skipped the check.
+    assert_eq!(fault(&bench.send(register(json!({"fields": {"trade": 1}}))).await), "/fields/trade WRONG_TYPE");
+
+    let agent = json!({"customer_id": bench.account(0).await});
+    let agent = bench.write(post("/api/v2/agents", agent)).await.expect(201);
+    let invited = json!({"fields": {"trade": "Cook"}, "invite_code": agent["invite_code"]});
+    let ada = bench.send(register(invited)).await.expect(201);
     assert_eq!(ada["customer"]["fields"], json!({"trade": "Cook"}));
+    check_created_with(bench, &[r#""trade":"Cook""#, &format!(r#""referrer_id":{}"#, agent["id"])]).await;
 
     let of_staff = json!({"fields": {"card": 7, "hush_risk": "hush"}});
     bench.write(changing("customers", &ada["customer"], of_staff)).await.expect(200);
@@ -333,6 +345,7 @@ async fn a_program_creates_a_customer_with_values_once_and_support_sees_no_texts
     assert_eq!(fault(&bench.write(new(json!("x"))).await), "/fields/card WRONG_TYPE");
     let ada = bench.write(new(json!(7))).await.expect(201);
     assert_eq!(ada["fields"], json!({"card": 7, "trade": "Cook"}));
+    check_created_with(bench, &[r#""trade":"Cook""#]).await;
 
     bench.write(changing("customers", &ada, json!({"fields": {"card": 8}}))).await.expect(200);
     assert_eq!(bench.write(new(json!(7))).await.expect(201)["fields"]["card"], 8);

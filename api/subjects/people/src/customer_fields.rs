@@ -1,21 +1,13 @@
 //! The own fields of customers.
 
-use agora_actors::Written;
 use agora_api_base::{
-    documents::write_unkeyed,
-    endpoint::{Call, written_document},
-    request::check::Check,
-    response::problem::{ApiResult, Code},
-    shared::own_fields::check_values,
+    endpoint::Call, request::check::Check, response::problem::ApiResult, shared::own_fields::check_values,
 };
 use agora_domain::{
     Uid,
     buyers::Customer,
-    document::DocumentOperation,
     fields::{FieldOwner, FieldValues, GivenValues, OwnFields},
-    people::Actor,
 };
-use serde_json::json;
 
 /// Checks a change by staff, a program or the customer. A customer cannot empty a required field, but
 /// need not fill a new one in order to change something else.
@@ -49,36 +41,5 @@ fn check_required(all: &OwnFields, check: &mut Check, given: &GivenValues, is_as
         if field.required && is_asked(key) && !filled.contains_key(key) {
             check.wrong(format_args!("/fields/{key}"), "REQUIRED", format_args!("missing field `{key}`"));
         }
-    }
-}
-
-/// Adds the values to a customer who has just registered. A failure must not prevent the sign-in, because
-/// the account exists: the response then lacks the values, and the profile asks for them.
-pub async fn add_to_new(call: &mut Call, customer: Customer, values: FieldValues) -> ApiResult<Customer> {
-    if values.is_empty() {
-        return Ok(customer);
-    }
-
-    call.act_as(Actor::Customer(customer.account_id));
-    let operation = DocumentOperation::Patch(json!({"fields": values}).to_string());
-    let written = write_unkeyed::<Customer>(call, Some(customer.account_id.0), None, operation).await;
-    let Ok(written) = written else {
-        tracing::warn!(account = %customer.account_id, "own fields of a registration may be lost; signing in anyway");
-        return Ok(customer);
-    };
-    Ok(written_document(&written)?.read()?)
-}
-
-/// Adds the values to a customer whom the shop has just `created`. A retry adds them unless the customer has
-/// changed since. Returns the log index of the last write.
-pub async fn add_to_created(call: &Call, created: &Written, given: &GivenValues) -> ApiResult<u64> {
-    let Some(values) = given.patch() else { return Ok(created.index) };
-    let document = written_document(created)?;
-    let version = created.replayed.then_some(document.version);
-
-    let operation = DocumentOperation::Patch(json!({"fields": values}).to_string());
-    match write_unkeyed::<Customer>(call, Some(document.id), version, operation).await {
-        Err(problem) if problem.code == Code::VersionMismatch => Ok(created.index),
-        written => Ok(written?.index),
     }
 }

@@ -16,10 +16,10 @@ use agora_api_base::{
     shared::{buyers::check_buyer_email, postal_address::AddressBody},
 };
 use agora_domain::{
-    AccountId, Command, Uid,
+    AccountId, Command,
     buyers::{ADDRESSES_MAX, BuyerRequest, Customer, ImportedDetails, MovedCustomer, PasswordReset},
     document::DocumentBody,
-    fields::GivenValues,
+    fields::{FieldValues, GivenValues},
     id::PrefixedId,
     people::Permission,
     time::Timestamp,
@@ -105,26 +105,24 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
         None => None,
     };
     let command = |by_staff: Option<PasswordReset>| {
-        let (customer, password_hash) = (Box::new(customer.clone()), password_hash.clone());
-        Command::Buyer(BuyerRequest::Create { customer, password_hash, by_staff })
+        let customer = Box::new(customer.clone());
+        let password_hash = password_hash.clone();
+        let fields = fields.applied_to(FieldValues::new());
+        Command::Buyer(if fields.is_empty() {
+            BuyerRequest::Create { customer, password_hash, by_staff }
+        } else {
+            BuyerRequest::CreateWithFields { customer, password_hash, by_staff, fields }
+        })
     };
     let (by, at) = (call.principal().public_name(), Timestamp::clamped(call.api.shop.wall_ms()));
     let by_staff = matches!(call.principal(), Principal::Staff(_)).then_some(PasswordReset { by, at });
     // The fingerprint lacks the time, which a retry would change.
-    let mut key = call.key(&command(None))?;
-    if !fields.is_empty() {
-        key.fingerprint ^= Uid::hash_of(json!(fields).to_string().as_bytes()).0;
-    }
-    let written = call.write_under(key, command(by_staff)).await.map_err(with_account_id)?;
+    let written = call.write_under(call.key(&command(None))?, command(by_staff)).await.map_err(with_account_id)?;
     let id = AccountId(written_document(&written)?.id);
-    let shown = async {
-        let index = customer_fields::add_to_created(&call, &written, &fields).await?;
-        let (body, _) = describe(&call, &identity::read(&call.api, Consistency::Local, Some(index)).await?, id).await?;
-        Ok::<_, Box<Problem>>((body, index))
-    };
+    let shown =
+        async { describe(&call, &identity::read(&call.api, Consistency::Local, Some(written.index)).await?, id).await };
     // The customer was created, so an error must not claim otherwise.
-    let (body, index) =
-        shown.await.map_err(|problem| Box::new(Problem { applied: WasApplied::Unknown, ..*problem }))?;
+    let (body, _) = shown.await.map_err(|problem| Box::new(Problem { applied: WasApplied::Unknown, ..*problem }))?;
     let reply = Reply::json(Success::Created, &body).at(format!("/api/v2/customers/{id}"));
-    Ok(reply.written(index, written.replayed))
+    Ok(reply.written(written.index, written.replayed))
 }

@@ -25,7 +25,7 @@ use agora_api_base::{
 use agora_domain::{
     AccountId, Command, Uid,
     agents::TeamRequest,
-    buyers::{BuyerRequest, Customer, CustomerAction, Registration},
+    buyers::{BuyerRequest, Customer, CustomerAction, Registrant, Registration},
     fields::GivenValues,
     id::PrefixedId,
     typed::with_ascii_domain,
@@ -163,6 +163,10 @@ async fn register(mut call: Call) -> ApiResult<Reply> {
     let salt = call.api.new_trace().to_be_bytes();
     let password_hash = Some(call.api.part::<Passwords>().hash(password, salt).await?);
     let command = match referrer {
+        _ if !fields.is_empty() => {
+            let registrant = Registrant { email, name, phone, password_hash, referrer, fields };
+            Command::Buyer(BuyerRequest::RegisterWithFields(Box::new(registrant)))
+        }
         Some(referrer) => {
             Command::Team(Box::new(TeamRequest::Register { email, name, phone, password_hash, referrer }))
         }
@@ -186,7 +190,6 @@ async fn register(mut call: Call) -> ApiResult<Reply> {
         mails.send_later(mails.limited_by_mailbox(&view, mail)?);
     }
     drop(view);
-    let customer = customer_fields::add_to_new(&mut call, customer, fields).await?;
     begin(&mut call, document.id, customer, Success::Created).await
 }
 
