@@ -138,6 +138,8 @@ async fn own_fields_are_exported_by_their_access_and_all_erased() {
     for request in [
         r#"shop POST /fields {"on":"customer","key":"pet","type":"text","label":"Pet","access":"BUYER"} => 201"#,
         r#"shop POST /fields {"on":"customer","key":"risk","type":"text","label":"Risk"} => 201"#,
+        r#"shop POST /fields {"on":"order","key":"door","type":"text","label":"Door","access":"BUYER"} => 201"#,
+        r#"me PATCH /carts/{cart} {"fields":{"door":"bell of {m}"}} => 200"#,
         r#"me PATCH /me/profile {"fields":{"pet":"cat of {m}"}} => 200"#,
         r#"shop PATCH /customers/{account} {"fields":{"risk":"debts of {m}"}} => 200"#,
     ] {
@@ -145,7 +147,7 @@ async fn own_fields_are_exported_by_their_access_and_all_erased() {
     }
 
     let own = ada.send("me GET /me/export - => 200").await;
-    assert!(own.contains("cat of") && !own.contains("debts of"), "{own}");
+    assert!(own.contains("cat of") && own.contains("bell of") && !own.contains("debts of"), "{own}");
     assert!(ada.send("shop GET /customers/{account}/export - => 200").await.contains("debts of"));
 
     erase_own(&mut ada).await;

@@ -162,7 +162,7 @@ impl ExportReader<'_> {
                 self.list::<OrderRevocation>(OrderRevocation::of_mailbox(email), "name stated_no items reply")?;
         }
         if let Some(cart) = view.document_by_code::<Cart>(&id.to_string())? {
-            shown["cart"] = self.document(cart.id, "lines destination")?;
+            shown["cart"] = self.document(cart.id, "lines destination fields")?;
         }
         if let Some(agent) = customer.agent_id {
             shown["agent"] = self.document(agent.uid(), "name tier status application")?;
