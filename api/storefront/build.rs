@@ -16,6 +16,7 @@ const MODULES: &[&str] = &[
     "console/components/toast.js",
     "console/lib/browser.js",
     "console/lib/email.js",
+    "console/lib/field-text.js",
     "console/lib/format.js",
     "console/lib/fulfilment.js",
     "console/lib/i18n.js",

@@ -1,14 +1,14 @@
 // A line of an order in a refund, parcel or case.
 
-import { colon } from '../lib/i18n.js';
+import { entryText } from '../lib/field-text.js';
 import { html } from '../lib/ui.js';
 import { Thumb } from './basic.js';
 
 /** The values of own fields. @param {{ of?: import('../types').FieldEntry[] }} props */
 export const Entries = ({ of }) =>
-  of?.map(({ key, label, text }) => html`
-    <small key=${key} class="entered" dir="auto">
-      ${label + colon() + text}
+  of?.map(entry => html`
+    <small key=${entry.key} class="entered" dir="auto">
+      ${entryText(entry)}
     </small>
   `);
 

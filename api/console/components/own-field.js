@@ -1,6 +1,6 @@
 // The input of an own field or of a theme's setting. The storefront uses it too. An empty value is `null`.
 
-import { time } from '../lib/format.js';
+import { fieldText } from '../lib/field-text.js';
 import { t } from '../lib/i18n.js';
 import { html } from '../lib/ui.js';
 import { Check, Parsed, Select, Text } from './fields.js';
@@ -84,7 +84,7 @@ export const OwnFieldInputs = ({ fields, values, onChange, errors, Picture }) =>
 
 /** @param {Definition} field */
 function allowedDays({ earliest, latest }) {
-  const shown = (/** @type {string} */ day) => ({ day: time(day, { dateStyle: 'medium', timeZone: 'UTC' }) });
+  const shown = (/** @type {string} */ day) => ({ day: fieldText('date', day) });
   const limits = [earliest && t('Earliest: {day}', shown(earliest)), latest && t('Latest: {day}', shown(latest))];
   return limits.filter(Boolean).join(' · ');
 }

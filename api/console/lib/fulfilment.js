@@ -1,7 +1,8 @@
 // Parcels and after-sales cases, as far as the console and the storefront treat them alike.
 
+import { entryText } from './field-text.js';
 import { money } from './format.js';
-import { colon, comma, t } from './i18n.js';
+import { comma, t } from './i18n.js';
 import { lineOf } from './orders.js';
 
 /** @typedef {import('../types').Parcel} Shipment */
@@ -57,7 +58,7 @@ export const contentsOf = (order, lines) =>
 
 /** @param {{ name: string, field_entries?: import('../types').FieldEntry[] }} [line] */
 export function nameWithValues(line) {
-  const values = line?.field_entries?.map(({ label, text }) => label + colon() + text).join(comma());
+  const values = line?.field_entries?.map(entryText).join(comma());
   return values ? `${line?.name} (${values})` : line?.name;
 }
 

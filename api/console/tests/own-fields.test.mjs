@@ -53,6 +53,7 @@ test('a merchant defines and fills fields, and buyers see the public one', async
 test('a customer registers with a required field, and staff change it', async () => {
   const key = `trade_${run}`;
   await api('POST', '/fields', { on: 'customer', key, type: 'text', label: 'Trade', access: 'BUYER', required: true });
+  await api('POST', '/fields', { on: 'customer', key: `since_${run}`, type: 'date', label: 'Member since' });
 
   await visit(OPTIONS, '/account?lang=en#profile');
   await press('New here? Create an account');
@@ -69,12 +70,42 @@ test('a customer registers with a required field, and staff change it', async ()
   assert.equal(await field('Trade').inputValue(), 'Cook');
   await assertAccessible('the profile');
 
-  await visit(OPTIONS);
+  // West of Greenwich, the day must not become the one before.
+  await visit({ ...OPTIONS, timezoneId: 'America/Los_Angeles' });
   await signIn();
   await open(`/customers/${customer.id}`);
   await press('Enter values');
   await fill('Trade', 'Baker');
+  await fill('Member since', '1964-02-29');
   await press('Save', dialog());
-  await see('Baker');
-  assert.deepEqual((await api('GET', `/customers/${customer.id}`)).fields, { [key]: 'Baker' });
+  await page.getByText(/Feb 29, 1964|29 Feb 1964/).waitFor();
+  assert.deepEqual((await api('GET', `/customers/${customer.id}`)).fields, { [key]: 'Baker', [`since_${run}`]: '1964-02-29' });
+});
+
+test('a buyer limits a number, and the limit outlasts the next filter', async () => {
+  const key = `blade_${run}`;
+  await api('POST', '/fields', { on: 'product', key, type: 'integer', label: 'Blade', access: 'PUBLIC' });
+  for (const [length, Handle] of [
+    [8, 'Oak'],
+    [9, 'Ash'],
+    [20, 'Oak'],
+  ]) {
+    const variants = [{ code: `BLADE-${length}-${run}`, price: cny(8_000), on_hand: 5 }];
+    const title = `Cleaver${run} ${length}`;
+    const product = { title, status: 'ACTIVE', variants, attributes: { Handle }, fields: { [key]: length } };
+    const { log_index } = await api('POST', '/products', product);
+    // A page of results waits only briefly for the index of the search.
+    for (let tries = 0; (await api('GET', '/search/products?limit=1')).as_of_index < log_index; tries += 1)
+      assert.ok(tries < 200, 'the search lacks the product');
+  }
+
+  await visit({}, `/search?q=Cleaver${run}&lang=en`);
+  await page.getByRole('group', { name: 'Blade' }).getByLabel('Maximum').fill('10');
+  await press('Show products');
+  await page.waitForURL(/range=10/);
+
+  await page.getByRole('checkbox', { name: 'Oak' }).click();
+  await field('Remove Handle: Oak').waitFor();
+  await field('Remove Blade: ≤ 10').waitFor();
+  assert.deepEqual(await page.locator('.tile b[dir]').allTextContents(), [`Cleaver${run} 8`]);
 });

@@ -67,7 +67,7 @@ const needed = {
     ...literalsOf('alerts', ['../subjects/alerts/src/delivery.rs', '../subjects/notifications/src/facts.rs']),
   ],
   papers: [
-    ...literalsOf('papers', [...rustIn('papers/src'), ...filesOfCountries]),
+    ...literalsOf('papers', [...rustIn('papers/src'), '../language/src/days.rs', ...filesOfCountries]),
     ...matchesIn(rustIn('papers/src'), /(?:Papers, |\.say\()"([^"]*)"/g),
   ],
   reports: [

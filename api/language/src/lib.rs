@@ -2,8 +2,9 @@
 //! of them, so that editing a text rebuilds no subject.
 //!
 //! Reading order: `text` (one text), `facts` (a `language.json`), `language` (the lookup), `languages`
-//! (all of a shop), `error_keys`.
+//! (all of a shop), `days`, `error_keys`.
 
+mod days;
 mod error_keys;
 mod facts;
 mod language;

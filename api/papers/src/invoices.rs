@@ -19,7 +19,6 @@ use super::{
     layouts::{office_paper, print_pages},
     sheets::Sheets,
     standard_fonts::Font::{self, Latin, LatinBold},
-    words::local_day,
 };
 
 const NO_FAPIAO: &str = "本单据不是税务发票。 This document is not a Chinese tax invoice (fapiao).";
@@ -173,7 +172,7 @@ impl<'a> InvoiceLayout<'a, '_> {
         let (invoice, language) = (self.invoice, self.language);
         let corrected = invoice.corrects.as_ref().map(|of| {
             let word = if of.is_cancelled { "Cancels invoice" } else { "Corrects invoice" };
-            (self.say(word), format!("{} ({})", of.number, local_day(&of.issued_on, language)))
+            (self.say(word), format!("{} ({})", of.number, language.local_day(&of.issued_on)))
         });
         // An invoice for a prepayment says so, and has the day of its receipt: § 14 (4) no. 6 and (5) UStG.
         let pending = if invoice.paid_on.is_some() {
@@ -182,12 +181,12 @@ impl<'a> InvoiceLayout<'a, '_> {
             "not yet known"
         };
         let pending = (invoice.kind == InvoiceType::Invoice).then(|| self.say(pending).to_owned());
-        let supplied = invoice.supplied_on.as_ref().map(|day| local_day(day, language));
+        let supplied = invoice.supplied_on.as_ref().map(|day| language.local_day(day));
         let facts = [
             corrected,
-            Some((self.say("Date of issue"), local_day(&invoice.issued_on, language))),
+            Some((self.say("Date of issue"), language.local_day(&invoice.issued_on))),
             supplied.or(pending).map(|day| (self.say("Date of supply"), day)),
-            invoice.paid_on.as_ref().map(|day| (self.say("Payment received"), local_day(day, language))),
+            invoice.paid_on.as_ref().map(|day| (self.say("Payment received"), language.local_day(day))),
             Some((self.say("Order"), invoice.order_number.clone())),
         ];
         let title = self.title();
@@ -364,6 +363,6 @@ mod tests {
         assert_eq!(local_number("-123.50", french, true), "-123,50");
         assert_eq!(local_number("1234.50", german, false), "1 234.50");
         assert_eq!(local_number("1000", english, false), "1,000");
-        assert_eq!([german, french].map(|language| local_day("2026-11-20", language)), ["20.11.2026", "20/11/2026"]);
+        assert_eq!([german, french].map(|language| language.local_day("2026-11-20")), ["20.11.2026", "20/11/2026"]);
     }
 }

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, path::PathBuf};
 
-use agora_domain::{Money, address::Address, fulfilment::Tracking, shop::ShopLanguage};
+use agora_domain::{Money, address::Address, fields::FieldEntry, fulfilment::Tracking, shop::ShopLanguage};
 use agora_language::{Language, Languages, TextArea::Papers};
 use harfrust::Script;
 
@@ -10,7 +10,6 @@ use super::{
     font_files::{FontFiles, Style, han_forms},
     sheets::{PaperSize, Sheets},
     standard_fonts::Font::{Latin, LatinBold},
-    words::local_day,
 };
 
 /// 100 × 150 mm, the usual size for thermal printers.
@@ -37,8 +36,8 @@ pub struct ParcelPapers {
     pub cash_on_delivery: Option<Money>,
     /// The buyer's note.
     pub note: String,
-    /// Each of the order's own fields with its value.
-    pub fields: Vec<String>,
+    /// The order's own fields. Only those that the buyer sees are printed.
+    pub fields: Vec<FieldEntry>,
 }
 
 #[derive(Default)]
@@ -56,8 +55,7 @@ pub struct PackedLine {
     pub code: String,
     pub name: String,
     pub quantity: u32,
-    /// Each own field with its value.
-    pub fields: Vec<String>,
+    pub fields: Vec<FieldEntry>,
 }
 
 impl ParcelPapers {
@@ -68,7 +66,7 @@ impl ParcelPapers {
 
     fn reference(&self, language: &Language) -> String {
         let [order, parcel] = [language.text(Papers, "Order"), language.text(Papers, "Parcel")];
-        format!("{order} {}\n{parcel} {} · {}", self.number(), self.position, local_day(&self.date, language))
+        format!("{order} {}\n{parcel} {} · {}", self.number(), self.position, language.local_day(&self.date))
     }
 
     fn carrier<'a>(&'a self, language: &'a Language) -> &'a str {
@@ -231,12 +229,12 @@ fn packing_slip(sheets: &mut Sheets, parcel: &ParcelPapers, language: &Language)
         }
         sheets.rule();
         sheets.row(&cells, Latin, 10.0);
-        own_fields(sheets, &line.fields, &reference);
+        own_fields(sheets, &language.printed_fields(&line.fields), &reference);
     }
     let total: u64 = parcel.lines.iter().map(|line| u64::from(line.quantity)).sum();
     sheets.rule();
     sheets.row(&columns(&total.to_string(), language.text(Papers, "Total in this parcel"), ""), LatinBold, 10.0);
-    own_fields(sheets, &parcel.fields, &reference);
+    own_fields(sheets, &language.printed_fields(&parcel.fields), &reference);
     if !parcel.note.trim().is_empty() {
         let note =
             format!("{}\n{}", language.text(Papers, "Buyer's note"), Vec::from_iter(parcel.note.lines()).join(" "));

@@ -1,6 +1,6 @@
 //! Labels, packing slips and invoices as PDF, and invoices as XML (`cii`).
 //!
-//! Reading order: `layouts` with its `words`, `sheets` (text, lines and barcodes on pages), `wrapping`,
+//! Reading order: `layouts`, `sheets` (text, lines and barcodes on pages), `wrapping`,
 //! `runs` (a font for each part of a line), `embedded_fonts` with `font_files`, `standard_fonts`.
 
 mod cii;
@@ -16,7 +16,6 @@ mod sheets;
 mod standard_fonts;
 #[cfg(test)]
 mod tests;
-mod words;
 mod wrapping;
 
 pub use cii::{invoice_xml, xml_obstacle};

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use agora_domain::fields::FieldEntry;
 use agora_language::{Language, TextArea::Papers};
 
 use super::{
@@ -9,7 +10,6 @@ use super::{
     layouts::{PrintedPapers, columns, office_paper, own_fields, print_pages},
     sheets::Sheets,
     standard_fonts::Font::{Latin, LatinBold},
-    words::local_day,
 };
 
 pub struct PickingList {
@@ -31,8 +31,8 @@ pub struct PickedLine {
     pub orders: Vec<(String, u64)>,
     /// Those among them that were ordered without stock, and are not reserved.
     pub awaited: Vec<(String, u64)>,
-    /// Each value of an own field, with its order and units.
-    pub fields: Vec<String>,
+    /// The values of own fields. Each label begins with the order and its units.
+    pub fields: Vec<FieldEntry>,
 }
 
 /// Each location begins a new page.
@@ -52,7 +52,7 @@ fn listed(orders: &[(String, u64)]) -> String {
 }
 
 fn location(sheets: &mut Sheets, list: &PickingList, name: &str, lines: &[PickedLine], language: &Language) {
-    let day = local_day(&list.date, language);
+    let day = language.local_day(&list.date);
     let subtitle = if name.is_empty() { day } else { format!("{name} · {day}") };
     let head = |sheets: &mut Sheets| {
         sheets.text(&subtitle, Latin, 12.0);
@@ -82,6 +82,6 @@ fn location(sheets: &mut Sheets, list: &PickingList, name: &str, lines: &[Picked
         }
         sheets.rule();
         sheets.row(&cells, Latin, 10.0);
-        own_fields(sheets, &line.fields, &subtitle);
+        own_fields(sheets, &language.printed_fields(&line.fields), &subtitle);
     }
 }

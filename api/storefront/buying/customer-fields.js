@@ -1,6 +1,8 @@
 // The shop's own fields of a customer, for the registration and the profile.
 
 import { OwnFieldInputs, ownFieldFaults, valueIn, withHints } from '../../console/components/own-field.js';
+import { fieldText } from '../../console/lib/field-text.js';
+import { comma } from '../../console/lib/i18n.js';
 import { html, useEffect, useState } from '../../console/lib/ui.js';
 import { get } from './api.js';
 
@@ -30,14 +32,14 @@ export function useCustomerFields(isShown, problem, stored) {
     fields: changed.length ? Object.fromEntries(changed.map(({ key }) => [key, values[key]])) : undefined,
     inputs: html`
       <${OwnFieldInputs} fields=${entered} values=${values} onChange=${setEdits} errors=${ownFieldFaults(entered, problem?.errors)} />
-      ${fixed.map(({ key, label, choice_labels }) => html`
+      ${fixed.map(({ key, type, label, choice_labels }) => html`
         <div class="field" key=${key}>
           <span class="label">${label}</span>
           <p dir="auto">
             ${[values[key]]
               .flat()
-              .map(one => (one === true ? '✓' : (valueIn(choice_labels, one) ?? one)))
-              .join(', ')}
+              .map(one => (one === true ? '✓' : (valueIn(choice_labels, one) ?? fieldText(type, one))))
+              .join(comma())}
           </p>
         </div>
       `)}

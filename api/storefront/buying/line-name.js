@@ -1,5 +1,6 @@
 // The name of a line in a cart or an order: the product, and below it the options with their names.
 
+import { entryText } from '../../console/lib/field-text.js';
 import { colon, comma } from '../../console/lib/i18n.js';
 import { html, signal, useEffect } from '../../console/lib/ui.js';
 import { get } from './api.js';
@@ -51,8 +52,8 @@ export function useLineNames(lines) {
 
 /** The values of the own fields of a line or an order. @param {{ of?: { field_entries?: any[] } }} props */
 export const Entries = ({ of }) =>
-  of?.field_entries?.map(({ key, label, text }) => html`
-    <small key=${key} class="dim entered" dir="auto">
-      ${label + colon() + text}
+  of?.field_entries?.map(entry => html`
+    <small key=${entry.key} class="dim entered" dir="auto">
+      ${entryText(entry)}
     </small>
   `);

@@ -125,6 +125,9 @@ fn variant_value(visit: &Visit, shop: &ShopFrame, variant: &ShownVariant, fields
 fn properties(visit: &Visit, shop: &ShopFrame, product: &ShownProduct, of_variant: &FieldValues) -> Variable {
     let mut fields = shop.shown_fields(visit, FieldOwner::Product, &product.content.fields);
     fields.extend(shop.shown_fields(visit, FieldOwner::Variant, of_variant));
+    for date in fields.iter_mut().filter(|one| one.kind == FieldType::Date) {
+        date.text = visit.texts.local_day(&date.text);
+    }
 
     let attributes = product.content.attributes.iter().map(|(name, value)| (name, value, None::<Variable>));
     let fields = fields

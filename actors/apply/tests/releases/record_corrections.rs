@@ -95,13 +95,16 @@ pub fn record(shop: &mut Recorder) {
     step(shop, id, Paid, &[Part::Refund(Arc::new(refund)), Part::Unsold(Arc::new(shares(0, 7, 0)))]);
     step(shop, id, Paid, &[Part::TaxCorrection(Arc::new(shares(0, 0, 3))), bill(Rounding::HalfEven, None), tax()]);
 
-    let field = OwnField::new(FieldOwner::Line, "engraving", FieldType::Text, FieldAccess::Buyer);
+    let field = |kind| OwnField::new(FieldOwner::Line, "engraving", kind, FieldAccess::Buyer);
     let values = [
-        FieldValue::Boolean(true),
-        FieldValue::Integer(-7),
-        FieldValue::Text("Ada".into()),
-        FieldValue::List(vec!["red".into()]),
+        (FieldType::Boolean, FieldValue::Boolean(true)),
+        (FieldType::Integer, FieldValue::Integer(-7)),
+        (FieldType::Text, FieldValue::Text("Ada".into())),
+        (FieldType::Date, FieldValue::Text("2027-01-31".into())),
+        (FieldType::Choice, FieldValue::Text("red".into())),
+        (FieldType::Choices, FieldValue::List(vec!["red".into()])),
+        (FieldType::Picture, FieldValue::Text("ab".repeat(32))),
     ];
-    let entries = Vec::from(values.map(|value| FieldEntry::new(&field, value)));
+    let entries = Vec::from(values.map(|(kind, value)| FieldEntry::new(&field(kind), value)));
     step(shop, id, Paid, Part::fields(entries.clone(), vec![entries]).as_slice());
 }

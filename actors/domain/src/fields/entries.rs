@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::{
     definition::OwnField,
     set::OwnFields,
-    value::{FieldValue, FieldValues, GivenValues},
+    value::{FieldType, FieldValue, FieldValues, GivenValues, is_day},
 };
 use crate::{check::Check, document::CodedRefusal};
 
@@ -20,6 +20,7 @@ const ENTRY_BYTES: usize = 16;
 pub struct FieldEntry {
     pub key: String,
     pub label: String,
+    pub kind: FieldType,
     pub value: FieldValue,
     /// Whether the buyer sees it.
     pub is_public: bool,
@@ -36,6 +37,7 @@ impl FieldEntry {
         Self {
             key,
             label: field.label.clone(),
+            kind: field.kind,
             value,
             is_public: field.is_public(),
             surcharge_minor: 0,
@@ -55,6 +57,21 @@ impl FieldEntry {
     pub fn hide_text(&mut self) {
         if matches!(self.value, FieldValue::Text(_)) {
             self.translated = Some("…".to_owned());
+        }
+    }
+
+    /// Shows another text in place of the value.
+    pub fn mask(&mut self, mask: &str) {
+        self.value = FieldValue::Text(mask.to_owned());
+        self.translated = None;
+    }
+
+    /// Gives a date its reader's form. A text that looks like a date stays, and so does an erased value.
+    pub fn write_day(&mut self, local_day: &dyn Fn(&str) -> String) {
+        if let (FieldType::Date, FieldValue::Text(day)) = (self.kind, &self.value)
+            && is_day(day)
+        {
+            self.translated = Some(local_day(day));
         }
     }
 

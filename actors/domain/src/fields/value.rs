@@ -15,6 +15,7 @@ pub(super) const INTEGER_MAX: i64 = 1_000_000_000;
 /// Maximum number of characters in a text whose field has no `max`.
 const TEXT_CHARS_DEFAULT: i64 = 200;
 
+// Orders store it in binary form: append only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 #[schemars(inline)]
@@ -249,7 +250,7 @@ impl ValueRule<'_> {
 }
 
 /// Timestamps begin in 1970, but birthdays do not. The calendar repeats every 400 years.
-fn is_day(text: &str) -> bool {
+pub(super) fn is_day(text: &str) -> bool {
     let Some((year, rest)) = text.split_at_checked(4) else { return false };
     let year = year.parse::<u32>().ok().filter(|year| *year >= 1_000);
     year.is_some_and(|year| format!("{}{rest}T00:00:00.000Z", 2_000 + year % 400).parse::<Timestamp>().is_ok())

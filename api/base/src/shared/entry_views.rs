@@ -1,6 +1,6 @@
 //! The values of own fields in orders, quotes and their lines.
 
-use agora_domain::fields::{FieldEntry, FieldValues};
+use agora_domain::fields::{FieldEntry, FieldType, FieldValues};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -19,7 +19,10 @@ struct FieldEntryView {
     key: String,
     /// In a buyer's language, if it is translated.
     label: String,
-    /// The value as text.
+    /// The type of the field.
+    #[serde(rename = "type")]
+    kind: FieldType,
+    /// The value as text. A date has the form 2027-01-31.
     text: String,
     /// What it adds to the price of one unit, in minor units. It includes tax if the shop's prices do.
     surcharge_minor: i64,
@@ -36,6 +39,7 @@ impl EnteredView {
         let described = shown().map(|entry| FieldEntryView {
             key: entry.key.clone(),
             label: entry.label.clone(),
+            kind: entry.kind,
             text: entry.text(),
             surcharge_minor: entry.surcharge_minor,
             public: entry.is_public,

@@ -1,6 +1,7 @@
 // The own fields of a customer.
 
 import { send } from '../../lib/api.js';
+import { fieldText } from '../../lib/field-text.js';
 import { comma, t } from '../../lib/i18n.js';
 import { may } from '../../lib/session.js';
 import { html, useState } from '../../lib/ui.js';
@@ -39,7 +40,7 @@ export function CustomerFields({ customer: { id, fields: stored = {} } }) {
           <div key=${one.key}>
             <small class="dim">${one.label}</small>
             <p class="pre" dir="auto">
-              ${textOf(valueIn(stored, one.key))}
+              ${fieldText(one.type, textOf(valueIn(stored, one.key)))}
             </p>
           </div>
         `)}

@@ -176,10 +176,11 @@ impl<'a> InvoiceIssuer<'a> {
         let language = self.view.buyer_language(order)?.unwrap_or(self.languages.own);
         let day_of = |at_ms: i64| self.zone.written(at_ms, DAY_PATTERN);
         let chargebacks = self.chargebacks(order)?;
+        let dated = order.fields().map(|_| self.api.languages().get(language).with_local_days(order.clone()));
         let mut invoicing = OrderInvoicing {
             settings: &self.settings,
             counter: &mut counter,
-            order,
+            order: dated.as_ref().unwrap_or(order),
             chargebacks: &chargebacks,
             order_number: self.view.short_number(order.id)?,
             seller_country: &self.languages.country,

@@ -54,6 +54,7 @@ pub fn facts(
     let customer = customer_of(view, message)?;
     let of_buyer = order.as_ref().filter(|_| customer.is_some());
     let order = of_buyer.map_or(Ok(None), |order| view.translated_order(order, language.id))?.or(order);
+    let order = order.map(|order| language.with_local_days(order));
     let mut facts = Variables::default();
     if let Some(account) = message.customer_id {
         facts.name = view.customer_name(account)?.unwrap_or_default();

@@ -16,8 +16,8 @@ use agora_api_base::{
     shared::settings::settings_in,
 };
 use agora_domain::{
-    Order, OrderId, SkuId, catalogue::Product, fields::printed, fulfilment::Tracking, id::PrefixedId, order::LineUnits,
-    people::Permission, sku::LocationId, stock::units_of,
+    Order, OrderId, SkuId, catalogue::Product, fields::FieldEntry, fulfilment::Tracking, id::PrefixedId,
+    order::LineUnits, people::Permission, sku::LocationId, stock::units_of,
 };
 use agora_papers::{ParcelPapers, PickedLine, PickingList, packing_slips, picking_list};
 use serde_json::Value;
@@ -136,7 +136,7 @@ impl Packing {
     fn picking_list(mut self) -> ApiResult<PickingList> {
         let mut picked: BTreeMap<LocationId, BTreeMap<SkuId, Vec<(String, u64)>>> = BTreeMap::new();
         let mut awaited: BTreeMap<(LocationId, SkuId), Vec<(String, u64)>> = BTreeMap::new();
-        let mut values: BTreeMap<(LocationId, SkuId), Vec<String>> = BTreeMap::new();
+        let mut values: BTreeMap<(LocationId, SkuId), Vec<FieldEntry>> = BTreeMap::new();
         let mut omitted = Vec::new();
         for (order, parcels) in &self.orders {
             let number = self.view.short_number(order.id)?;
@@ -148,10 +148,12 @@ impl Packing {
             for (from, lines) in parcels {
                 for &LineUnits { line_id, quantity } in lines {
                     let at = line_id as usize - 1;
-                    let texts = printed(order.line_fields(at));
+                    let mut entries = order.line_fields(at).to_vec();
+                    for entry in &mut entries {
+                        entry.label = format!("{number}/{line_id} ({quantity}) {}", entry.label);
+                    }
                     for sku in units_of(&order.bundles(), [(order.lines[at].sku, 1)]).into_keys() {
-                        let of_sku = values.entry((*from, sku)).or_default();
-                        of_sku.extend(texts.iter().map(|text| format!("{number}/{line_id} ({quantity}) {text}")));
+                        values.entry((*from, sku)).or_default().extend_from_slice(&entries);
                     }
                 }
 

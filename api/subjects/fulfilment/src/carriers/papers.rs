@@ -13,7 +13,6 @@ use agora_domain::{
     address::Address,
     content::ShopLook,
     document::DocumentBody,
-    fields::printed,
     fulfilment::{Shipment, Tracking},
     invoices::InvoiceSettings,
     order::LineUnits,
@@ -50,7 +49,7 @@ pub(super) fn added_lines(view: &ReadView, addition: &Order, lines: &[LineUnits]
 
 fn packed_line(order: &Order, units: LineUnits) -> Option<PackedLine> {
     let line = order.lines.get(units.line_id.checked_sub(1)? as usize)?;
-    let fields = printed(order.line_fields(units.line_id as usize - 1));
+    let fields = order.line_fields(units.line_id as usize - 1).to_vec();
     Some(PackedLine { code: line.code.clone(), name: line.name.clone(), quantity: units.quantity, fields })
 }
 
@@ -86,7 +85,7 @@ pub(super) fn papers_for(shop: &Shop, view: &ReadView, order: &Order, parcel: Pa
         lines: parcel.lines.iter().filter_map(|units| packed_line(order, *units)).collect(),
         cash_on_delivery: order.cash_to_collect(position),
         note: order.note.clone(),
-        fields: printed(order.order_fields()),
+        fields: order.order_fields().to_vec(),
         tracking: parcel.tracking,
     })
 }
