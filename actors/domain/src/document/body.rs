@@ -110,10 +110,16 @@ impl DocumentKind {
     }
 }
 
-/// Removes the fields with these names from the content of a document.
+/// Removes the fields with these names from the content of a document. `lines/text` names a field of each
+/// item in a list, which also needs `#[schemars(skip)]`.
 pub fn hide_secrets(content: &mut Value, secrets: &[&str]) {
-    if let Value::Object(fields) = content {
-        fields.retain(|name, _| !secrets.contains(&name.as_str()));
+    let Value::Object(fields) = content else { return };
+    fields.retain(|name, _| !secrets.contains(&name.as_str()));
+
+    for (list, name) in secrets.iter().filter_map(|secret| secret.split_once('/')) {
+        for item in fields.get_mut(list).and_then(Value::as_array_mut).into_iter().flatten() {
+            hide_secrets(item, &[name]);
+        }
     }
 }
 

@@ -55,7 +55,7 @@ impl FieldEntry {
 
     /// Hides a value that may be any text from readers.
     pub fn hide_text(&mut self) {
-        if matches!(self.value, FieldValue::Text(_)) {
+        if self.kind == FieldType::Text {
             self.translated = Some("…".to_owned());
         }
     }

@@ -124,6 +124,7 @@ pub struct InvoiceLine {
     pub gross_price_minor: Option<i64>,
     /// The labels and values of the line's own fields, shortened.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(skip)]
     pub fields_text: Option<String>,
 }
 
@@ -401,7 +402,7 @@ impl DocumentBody for Invoice {
         }),
     };
     /// Responses add the buyer for the clients that may see addresses. Only the PDF needs the wording.
-    const SECRETS: &'static [&'static str] = &["buyer", "wording"];
+    const SECRETS: &'static [&'static str] = &["buyer", "wording", "fields_text", "lines/fields_text"];
     const ENCRYPTED: &'static [&'static str] = &["/buyer/vat_id"];
     type Action = NoAction;
 

@@ -3,7 +3,7 @@
 
 use agora_domain::{
     address::Address,
-    fields::{FieldEntry, FieldOwner, FieldValue, FieldValues, OwnFields},
+    fields::{FieldEntry, FieldOwner, FieldType, FieldValue, FieldValues, OwnFields},
     people::Permission,
 };
 
@@ -45,22 +45,36 @@ impl Caller {
     }
 
     /// A client that may only read orders sees the place of tax and shipping fee, and no person.
-    pub fn sees_recipients(&self) -> bool {
+    fn sees_recipients(&self) -> bool {
         let needs = [Permission::CustomersRead, Permission::ShipmentsWrite, Permission::OrdersWrite];
         self.is_buyer() || needs.into_iter().any(|permission| self.permissions.has(permission))
     }
 
-    /// A text in an own field of an order or a cart can name a person.
-    pub fn mask_entered(&self, value: &mut FieldValue) {
-        if matches!(value, FieldValue::Text(_)) && !self.sees_recipients() {
-            *value = FieldValue::Text(MASK.to_owned());
+    /// An own text or date can be a further address, a door code or a birthday.
+    fn hides_field(&self, on: FieldOwner, kind: FieldType) -> bool {
+        let sees_people = self.sees_contacts && (on == FieldOwner::Customer || self.sees_recipients());
+        !sees_people && matches!(kind, FieldType::Text | FieldType::Date)
+    }
+
+    pub fn mask_values(&self, all: &OwnFields, on: FieldOwner, values: &mut FieldValues) {
+        for (key, value) in values {
+            let kind = all.find(on, key).map_or(FieldType::Text, |field| field.kind);
+            if self.hides_field(on, kind) {
+                *value = FieldValue::Text(MASK.to_owned());
+            }
+        }
+    }
+
+    pub fn mask_entry(&self, entry: &mut FieldEntry) {
+        if self.hides_field(FieldOwner::Order, entry.kind) {
+            entry.mask(MASK);
         }
     }
 
     pub fn shown_entries(&self, entries: &[FieldEntry]) -> Vec<FieldEntry> {
         let mut shown = entries.to_vec();
         for entry in &mut shown {
-            self.mask_entered(&mut entry.value);
+            self.mask_entry(entry);
         }
         shown
     }
@@ -72,18 +86,8 @@ impl Caller {
         Address { country: address.country, region: address.region, ..Address::default() }
     }
 
-    /// A customer's own texts and dates can be a further address or a birthday.
     pub fn shown_customer_fields(&self, all: &OwnFields, mut values: FieldValues) -> FieldValues {
-        if self.sees_contacts {
-            return values;
-        }
-
-        for (key, value) in &mut values {
-            let is_chosen = all.find(FieldOwner::Customer, key).is_some_and(|field| field.kind.has_choices());
-            if matches!(value, FieldValue::Text(_)) && !is_chosen {
-                *value = FieldValue::Text(MASK.to_owned());
-            }
-        }
+        self.mask_values(all, FieldOwner::Customer, &mut values);
         values
     }
 

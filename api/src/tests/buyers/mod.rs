@@ -6,6 +6,7 @@ mod conditions;
 mod contact_data;
 mod customers;
 mod exports;
+mod field_readers;
 mod filled_carts;
 mod handling;
 mod identities;

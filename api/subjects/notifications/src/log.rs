@@ -240,10 +240,8 @@ fn content(call: &Call, view: &ReadView, message: &Notification) -> ApiResult<Op
     }
     if let Some(order) = &mut variables.order {
         order.address = order.address.take().map(|address| call.caller.shown_order_address(address));
-        if !call.caller.sees_recipients() {
-            for entry in order.lines.iter_mut().flat_map(|line| &mut line.fields).chain(&mut order.fields) {
-                entry.hide_text();
-            }
+        for entry in order.lines.iter_mut().flat_map(|line| &mut line.fields).chain(&mut order.fields) {
+            call.caller.mask_entry(entry);
         }
     }
     match templates::render(&call.api, view, message.scene, message.medium, language, &variables) {

@@ -22,7 +22,7 @@ use agora_domain::{
     AccountId, Money, OrderId, SkuId,
     buyers::{Cart, CartArea, CartLine, CartStatus},
     document::DocumentId,
-    fields::FieldValues,
+    fields::{FieldOwner, FieldValues},
     order::PaymentMethod,
     payments::ShownPaymentMethod,
     pricing::ShippingMethod,
@@ -214,10 +214,12 @@ pub fn show_priced(call: &Call, prices: CartPrices, stored: StoredCart, success:
     }
 
     let mut fields = rules.cart_values(&cart);
-    let quoted = priced.quote.iter_mut().flat_map(|quote| &mut quote.priced.fields).flatten();
-    let of_lines = lines.iter_mut().flat_map(|line| line.fields.values_mut());
-    for value in fields.values_mut().chain(of_lines).chain(quoted.map(|entry| &mut entry.value)) {
-        call.caller.mask_entered(value);
+    call.caller.mask_values(&rules.fields, FieldOwner::Order, &mut fields);
+    for line in &mut lines {
+        call.caller.mask_values(&rules.fields, FieldOwner::Line, &mut line.fields);
+    }
+    for entry in priced.quote.iter_mut().flat_map(|quote| &mut quote.priced.fields).flatten() {
+        call.caller.mask_entry(entry);
     }
 
     let is_guest = cart.account().is_none();
