@@ -139,7 +139,7 @@ document.addEventListener('click', event => {
 document.addEventListener('change', async event => {
   const box = /** @type {any} */ (event.target).closest('.filters:not([open]) [type=checkbox]');
   if (!box) return;
-  const fields = [...new FormData(box.form)].filter(([, value]) => value);
+  const fields = [...new FormData(box.form)].filter(([name, value]) => value || name === 'range');
   await show(`${box.form.action}?${new URLSearchParams(/** @type {any} */ (fields))}`);
   find(`.filters [type=checkbox][value="${CSS.escape(box.value)}"]`)?.focus();
 });

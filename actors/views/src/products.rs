@@ -22,7 +22,7 @@ use agora_domain::{
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
-pub use self::properties::{FILTERS_MAX, PropertyCount};
+pub use self::properties::{FILTERS_MAX, NumberRange, PropertyCount};
 use self::{
     facets::count,
     file::{ChangeBurst, SavedProducts},

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, btree_map::Entry};
 
 use agora_api_base::response::{price::price_text, problem::ApiResult};
 use agora_domain::{Money, fields::FIELD_PREFIX};
-use agora_views::products::PropertyCount;
+use agora_views::products::{NumberRange, PropertyCount};
 use maud::{Markup, html};
 
 use crate::{list_choice::ListChoice, rows::StoreRows, tiles::TilePage, visit::Visit};
@@ -64,20 +64,71 @@ fn counted<'a>(page: &'a TilePage, filter: &str) -> Option<&'a PropertyCount> {
     page.properties.iter().flatten().find(|one| one.is_chosen && one.filter.to_lowercase() == filter)
 }
 
+/// Returns the name that filters have for an integer field, such as `fields.blade_cm`.
+fn range_name(values: &[PropertyCount]) -> Option<&str> {
+    let first = values.first().filter(|one| one.number.is_some())?;
+    first.filter.split(':').next()
+}
+
+/// Returns the range of a filter, if it is about the field with these values.
+fn range_in(filter: &str, values: &[PropertyCount]) -> Option<NumberRange> {
+    NumberRange::parse(filter.strip_prefix(range_name(values)?)?.strip_prefix(':')?)
+}
+
+/// Returns a chosen filter as buyers read it, if the form shows it.
+fn described(page: &TilePage, filter: &str) -> Option<String> {
+    let exact = counted(page, filter).map(|one| format!("{}: {}", one.name, one.value));
+    exact.or_else(|| {
+        page.properties.iter().find_map(|values| {
+            let NumberRange { low, high } = range_in(filter, values)?;
+            let ends = [low, high].map(|end| end.map(|number| number.to_string()));
+            Some(format!("{}: {}", values.first()?.name, range_text(ends)?))
+        })
+    })
+}
+
+fn range_text(ends: [Option<String>; 2]) -> Option<String> {
+    match ends {
+        [Some(low), Some(high)] => Some(format!("{low} – {high}")),
+        [Some(low), None] => Some(format!("≥ {low}")),
+        [None, high] => high.map(|high| format!("≤ {high}")),
+    }
+}
+
+/// Returns the inputs for an integer field. [`Visit::parameter`] makes one filter of the three.
+fn range_inputs(visit: &Visit, choice: &ListChoice<'_>, values: &[PropertyCount]) -> Option<Markup> {
+    let name = range_name(values)?;
+    let title = &values.first()?.name;
+    let range = choice.filters.iter().find_map(|filter| range_in(filter, values)).unwrap_or_default();
+    let labels = [visit.say("Minimum"), visit.say("Maximum")];
+
+    Some(html! {
+        fieldset {
+            legend dir="auto" { (title) }
+            input type="hidden" name="range" value=(name);
+            @for (label, end) in labels.iter().zip([range.low, range.high]) {
+                input.input type="number" name="range" value=[end] aria-label=(label) placeholder=(label);
+            }
+        }
+    })
+}
+
 /// It has no position, so another filter leads to the first page.
 fn form(visit: &Visit, path: &str, choice: &ListChoice<'_>, page: &TilePage) -> Markup {
     let mut kept = choice.widened().parameters();
     kept.extend(visit.given_language().map(|language| ("lang", language.to_owned())));
     // A chosen value that no found product has stays until its link removes it.
-    let uncounted = choice.filters.iter().filter(|filter| counted(page, filter).is_none());
+    let uncounted = choice.filters.iter().filter(|filter| described(page, filter).is_none());
     kept.extend(uncounted.map(|filter| ("filter", filter.clone())));
     let limits = [("price_min", visit.say("Minimum")), ("price_max", visit.say("Maximum"))];
+    let lists = page.properties.iter().filter(|values| range_name(values).is_none());
+    let ranges = page.properties.iter().filter_map(|values| range_inputs(visit, choice, values));
     html! {
         details #filters.filters {
             summary.btn { (visit.say("Filters")) }
             form action=(path) aria-label=(visit.say("Filters")) {
                 @for (name, value) in &kept { input type="hidden" name=(name) value=(value); }
-                @for (number, values) in page.properties.iter().enumerate() {
+                @for (number, values) in lists.enumerate() {
                     @let name = values.first().map_or("", |one| one.name.as_str());
                     details open[number < UNFOLDED_MAX || values.iter().any(|one| one.is_chosen)] {
                         summary dir="auto" { (name) }
@@ -92,6 +143,7 @@ fn form(visit: &Visit, path: &str, choice: &ListChoice<'_>, page: &TilePage) -> 
                         }
                     }
                 }
+                @for inputs in ranges { (inputs) }
                 fieldset {
                     legend { (visit.say("Price")) " (" (choice.currency.as_str()) ")" }
                     @for ((name, label), minor) in limits.iter().zip(choice.prices_minor) {
@@ -108,18 +160,13 @@ fn form(visit: &Visit, path: &str, choice: &ListChoice<'_>, page: &TilePage) -> 
 fn chosen(visit: &Visit, path: &str, choice: &ListChoice<'_>, page: &TilePage) -> Markup {
     let mut links: Vec<(String, ListChoice<'_>)> = Vec::new();
     for filter in &choice.filters {
-        let name = counted(page, filter).map(|one| format!("{}: {}", one.name, one.value));
+        let name = described(page, filter);
         let mut rest = choice.clone();
         rest.filters.retain(|other| other != filter);
         links.push((name.unwrap_or_else(|| filter.replacen(':', ": ", 1)), rest));
     }
     let price = |minor| price_text(Money::new(minor, choice.currency), Some(choice.currency), visit.formats);
-    let range = match choice.prices_minor.map(|minor| minor.map(price)) {
-        [Some(low), Some(high)] => Some(format!("{low} – {high}")),
-        [Some(low), None] => Some(format!("≥ {low}")),
-        [None, high] => high.map(|high| format!("≤ {high}")),
-    };
-    if let Some(range) = range {
+    if let Some(range) = range_text(choice.prices_minor.map(|minor| minor.map(price))) {
         let mut rest = choice.clone();
         rest.prices_minor = [None; 2];
         links.push((range, rest));

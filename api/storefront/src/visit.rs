@@ -26,6 +26,7 @@ const PARAMETERS: &[&str] = &[
     "sort",
     "available",
     "filter",
+    "range",
     "price_min",
     "price_max",
     "after",
@@ -108,10 +109,15 @@ impl Visit {
         self.is_language_given.then(|| self.language.code())
     }
 
-    /// Returns the value of a parameter, unless it is empty. The values of `filter` are joined by `|`.
+    /// Returns the value of a parameter, unless it is empty. The values of `filter` are joined by `|`,
+    /// and include those of `range`.
     pub fn parameter(&self, name: &str) -> Option<String> {
         let query = Query::of_probe(self.uri.query(), PARAMETERS);
-        let value = if name == "filter" { Some(query.all(name).join("|")) } else { query.get(name).map(str::to_owned) };
+        let value = match name {
+            "filter" => Some(joined_filters(&query)),
+            "range" => None,
+            _ => query.get(name).map(str::to_owned),
+        };
         value.filter(|value| !value.is_empty())
     }
 
@@ -177,6 +183,19 @@ impl Visit {
     pub fn versions(&self) -> impl Iterator<Item = Option<ShopLanguage>> {
         std::iter::once(None).chain(self.offered.all().filter(|_| self.offered.are_several()).map(Some))
     }
+}
+
+/// A form sends `range` three times for an integer field: with its name, its minimum and its maximum.
+fn joined_filters(query: &Query<'_>) -> String {
+    let mut filters: Vec<String> = query.all("filter").into_iter().map(str::to_owned).collect();
+    for range in query.all("range").chunks(3) {
+        if let [name, low, high] = range
+            && !(low.is_empty() && high.is_empty())
+        {
+            filters.push(format!("{name}:{low}..{high}"));
+        }
+    }
+    filters.join("|")
 }
 
 fn address(path: &str, parameters: &[(&str, &str)], language: Option<ShopLanguage>) -> String {

@@ -13,6 +13,10 @@ pub async fn create(client: &Client) -> anyhow::Result<()> {
             "choices": ["Light", "Medium"],
             "translations": {"zh-CN": {"label": "焙火", "choices": {"Light": "轻火", "Medium": "中火"}}},
         }),
+        json!({
+            "on": "product", "key": "altitude_m", "type": "integer", "label": "Altitude (m)", "access": "PUBLIC",
+            "translations": {"zh-CN": {"label": "海拔（米）"}},
+        }),
         json!({"on": "product", "key": "grower", "type": "text", "label": "Grower"}),
         json!({
             "on": "customer", "key": "birthday", "type": "date", "label": "Birthday", "access": "BUYER",
@@ -29,9 +33,11 @@ pub async fn create(client: &Client) -> anyhow::Result<()> {
         client.post("/api/v2/fields", &format!("demo-own-field-{number}"), field).await?;
     }
 
-    for (slug, roast) in [("cliff-oolong-medium-roast", "Medium"), ("everyday-oolong-loose", "Light")] {
+    for (slug, roast, altitude_m) in
+        [("cliff-oolong-medium-roast", "Medium", 650), ("everyday-oolong-loose", "Light", 900)]
+    {
         let id = client.send(Method::GET, &format!("/api/v2/products/{slug}"), None, None).await?.success()?.id()?;
-        let values = json!({"fields": {"roast": roast, "grower": "Lin family"}});
+        let values = json!({"fields": {"roast": roast, "altitude_m": altitude_m, "grower": "Lin family"}});
         client
             .patch(&format!("/api/v2/products/{id}"), &format!("demo-roast-{slug}"), "*", &values)
             .await?

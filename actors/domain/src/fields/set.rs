@@ -56,7 +56,7 @@ impl OwnFields {
     /// Returns the fields by which buyers filter lists of products.
     pub fn filters(&self) -> impl Iterator<Item = &OwnField> {
         let all = self.of(FieldOwner::Product).into_iter().chain(self.of(FieldOwner::Variant));
-        all.filter(|field| field.is_public() && field.kind.has_choices())
+        all.filter(|field| field.is_public() && (field.kind.has_choices() || field.kind == FieldType::Integer))
     }
 
     /// Checks the `given` values, and returns the `stored` ones with them. An unchanged value is not

@@ -9,7 +9,12 @@ use std::{
     hash::{DefaultHasher, Hash, Hasher},
 };
 
-use agora_domain::{Uid, catalogue::Product, command::NAME_CHARS_MAX, fields::FIELD_PREFIX};
+use agora_domain::{
+    Uid,
+    catalogue::Product,
+    command::NAME_CHARS_MAX,
+    fields::{FIELD_PREFIX, FieldValue},
+};
 use serde::{Deserialize, Serialize};
 
 use super::ProductEntry;
@@ -20,7 +25,7 @@ pub const FILTERS_MAX: usize = 30;
 /// Maximum number of properties that are offered, and of the values of each.
 const NAMES_SHOWN_MAX: usize = 8;
 const VALUES_SHOWN_MAX: usize = 30;
-/// A property with more values, such as a serial number, is not offered.
+/// A property with more values, such as a serial number, is not offered, unless a range can select them.
 const VALUES_OF_NAME_MAX: usize = 500;
 /// Maximum number of values that one search counts.
 const VALUES_MAX: usize = 20_000;
@@ -53,23 +58,62 @@ pub(super) fn hashes(filter: &str) -> (u64, u64) {
     (of_name, hasher.finish())
 }
 
-/// Name and value of a text in an own field, and the variants that have it.
-pub(super) type FieldText = (String, String, VariantSet);
+/// The value of a filter by an integer field: `5..9`, `5..`, `..9` or `5`. Both ends are included.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct NumberRange {
+    pub low: Option<i64>,
+    pub high: Option<i64>,
+}
 
-/// Returns all texts that can be choices. A search says which fields are filters, so a change of a
-/// definition needs no new index.
+impl NumberRange {
+    pub fn parse(text: &str) -> Option<Self> {
+        let (low, high) = text.split_once("..").unwrap_or((text, text));
+        let end = |text: &str| if text.is_empty() { Some(None) } else { text.parse::<i64>().ok().map(Some) };
+        match [end(low.trim())?, end(high.trim())?] {
+            [None, None] => None,
+            [Some(low), Some(high)] if low > high => Some(Self { low: Some(high), high: Some(low) }),
+            [low, high] => Some(Self { low, high }),
+        }
+    }
+
+    fn contains(self, number: i64) -> bool {
+        (self.low.unwrap_or(i64::MIN)..=self.high.unwrap_or(i64::MAX)).contains(&number)
+    }
+}
+
+/// A value of an own field, and the variants that have it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct FieldText {
+    name: String,
+    text: String,
+    number: Option<i64>,
+    variants: VariantSet,
+}
+
+/// Returns all integers, and all texts that can be choices. A search says which fields are filters, so a
+/// change of a definition needs no new index.
 pub(super) fn field_texts(product: &Product) -> Box<[FieldText]> {
     let variants = product.variants.iter().enumerate().map(|(at, variant)| (&variant.fields, VariantSet::of(at)));
-    let mut all: BTreeMap<(&String, &String), VariantSet> = BTreeMap::new();
+    let mut all: BTreeMap<(&String, String, Option<i64>), VariantSet> = BTreeMap::new();
     for (values, having) in variants.chain([(&product.fields, VariantSet::ALL)]) {
         for (key, value) in values {
-            for text in value.texts().iter().filter(|text| text.chars().count() <= NAME_CHARS_MAX) {
-                let known = all.entry((key, text)).or_default();
+            let number = if let FieldValue::Integer(number) = value { Some(*number) } else { None };
+            let short = value.texts().iter().filter(|text| text.chars().count() <= NAME_CHARS_MAX);
+            for text in short.cloned().chain(number.map(|number| number.to_string())) {
+                let known = all.entry((key, text, number)).or_default();
                 *known = known.or(having);
             }
         }
     }
-    all.into_iter().map(|((key, text), having)| (format!("{FIELD_PREFIX}{key}"), text.clone(), having)).collect()
+
+    all.into_iter()
+        .map(|((key, text, number), variants)| FieldText {
+            name: format!("{FIELD_PREFIX}{key}"),
+            text,
+            number,
+            variants,
+        })
+        .collect()
 }
 
 pub(super) fn properties_of(product: &Product, fields: &[FieldText]) -> Box<[ProductProperty]> {
@@ -92,8 +136,8 @@ pub(super) fn properties_of(product: &Product, fields: &[FieldText]) -> Box<[Pro
     for (at, (name, value)) in product.attributes.iter().enumerate() {
         add(product.options.len() + at, name, value, VariantSet::ALL);
     }
-    for (at, (name, value, variants)) in fields.iter().enumerate() {
-        add(product.options.len() + product.attributes.len() + at, name, value, *variants);
+    for (at, field) in fields.iter().enumerate() {
+        add(product.options.len() + product.attributes.len() + at, &field.name, &field.text, field.variants);
     }
     all.into()
 }
@@ -103,6 +147,8 @@ pub(super) fn properties_of(product: &Product, fields: &[FieldText]) -> Box<[Pro
 pub struct PropertyCount {
     pub name: String,
     pub value: String,
+    /// The value of an integer field, which a [`NumberRange`] also selects.
+    pub number: Option<i64>,
     /// The text that selects it.
     pub filter: String,
     /// Number of products with this value that meet the conditions of all other properties.
@@ -114,10 +160,24 @@ pub struct PropertyCount {
 
 type CountedValue<'a> = (usize, &'a ProductEntry, &'a ProductProperty);
 
+/// The chosen values of one name. A variant needs one of them.
+struct ChosenProperty {
+    name: u64,
+    values: Vec<u64>,
+    ranges: Vec<NumberRange>,
+}
+
+impl ChosenProperty {
+    fn selects(&self, product: &ProductEntry, property: &ProductProperty) -> bool {
+        let is_in_range = |number: i64| self.ranges.iter().any(|range| range.contains(number));
+        property.name == self.name
+            && (self.values.contains(&property.value) || number_of(product, property).is_some_and(is_in_range))
+    }
+}
+
 /// Selects the products of one search, and counts their values.
 pub(super) struct PropertyTally<'a> {
-    /// The chosen values by their names. A variant needs one value of each name.
-    chosen: Vec<(u64, Vec<u64>)>,
+    chosen: Vec<ChosenProperty>,
     /// The names of the own fields that are filters. All others are neither counted nor matched.
     fields: Vec<u64>,
     only_available: bool,
@@ -129,13 +189,19 @@ pub(super) struct PropertyTally<'a> {
 
 impl<'a> PropertyTally<'a> {
     pub(super) fn new(filters: &[String], keys: &[String], only_available: bool, is_counting: bool) -> Self {
-        let mut chosen: Vec<(u64, Vec<u64>)> = Vec::new();
-        for (name, value) in filters.iter().take(FILTERS_MAX).map(|filter| hashes(filter)) {
-            match chosen.iter_mut().find(|(known, _)| *known == name) {
-                Some((_, values)) => values.push(value),
-                None => chosen.push((name, vec![value])),
+        let mut chosen: Vec<ChosenProperty> = Vec::new();
+        for filter in filters.iter().take(FILTERS_MAX) {
+            let (name, value) = hashes(filter);
+            let range = filter.split_once(':').and_then(|(_, text)| NumberRange::parse(text));
+            match chosen.iter_mut().find(|known| known.name == name) {
+                Some(known) => {
+                    known.values.push(value);
+                    known.ranges.extend(range);
+                }
+                None => chosen.push(ChosenProperty { name, values: vec![value], ranges: Vec::from_iter(range) }),
             }
         }
+
         let fields = keys.iter().map(|key| hashes(&format!("{FIELD_PREFIX}{key}")).0).collect();
         Self { chosen, fields, only_available, is_counting, counts: IdMap::default(), names: IdMap::default() }
     }
@@ -148,15 +214,15 @@ impl<'a> PropertyTally<'a> {
         // The variants that meet all conditions, and those that fail at most one.
         let mut meeting = if self.only_available { product.listing().available } else { VariantSet::ALL };
         let mut near = meeting;
-        for (_, values) in &self.chosen {
-            let having = having(product, values, &self.fields);
+        for chosen in &self.chosen {
+            let having = having(product, chosen, &self.fields);
             near = near.and(having).or(meeting);
             meeting = meeting.and(having);
         }
         if self.is_counting && !near.is_empty() {
             for property in &product.properties {
-                let counted = match self.chosen.iter().find(|(name, _)| *name == property.name) {
-                    Some((_, values)) => meeting.or(near.without(having(product, values, &self.fields))),
+                let counted = match self.chosen.iter().find(|chosen| chosen.name == property.name) {
+                    Some(chosen) => meeting.or(near.without(having(product, chosen, &self.fields))),
                     None => meeting,
                 };
                 if !counted.and(property.variants).is_empty() && is_public(product, property, &self.fields) {
@@ -181,30 +247,41 @@ impl<'a> PropertyTally<'a> {
 
     /// Returns the values of each property that is chosen or has several, the most common property first.
     pub(super) fn finish(self) -> Vec<Vec<PropertyCount>> {
-        let is_chosen = |value: u64| self.chosen.iter().any(|(_, values)| values.contains(&value));
+        let is_chosen = |value: u64| self.chosen.iter().any(|chosen| chosen.values.contains(&value));
         let mut by_name: IdMap<u64, Vec<CountedValue<'a>>> = IdMap::default();
         for counted in self.counts.values() {
-            if self.names.get(&counted.2.name).is_some_and(|values| *values <= VALUES_OF_NAME_MAX) {
+            let has_few = self.names.get(&counted.2.name).is_some_and(|values| *values <= VALUES_OF_NAME_MAX);
+            if has_few || number_of(counted.1, counted.2).is_some() {
                 by_name.entry(counted.2.name).or_default().push(*counted);
             }
         }
-        let has_chosen = |values: &[CountedValue<'a>]| values.iter().any(|(_, _, one)| is_chosen(one.value));
+        let has_range = |product: &ProductEntry, property: &ProductProperty| {
+            number_of(product, property).is_some() && self.chosen.iter().any(|chosen| chosen.name == property.name)
+        };
+        let has_chosen = |values: &[CountedValue<'a>]| {
+            values.iter().any(|(_, product, one)| is_chosen(one.value) || has_range(product, one))
+        };
         let mut groups = Vec::from_iter(by_name.into_values().filter(|values| values.len() > 1 || has_chosen(values)));
         groups.sort_by_cached_key(|values| {
             let total: usize = values.iter().map(|(count, ..)| count).sum();
-            (!has_chosen(values), Reverse(total), values.first().map(|(_, _, one)| one.name))
+            // An integer may be an article number, which must not take the place of a colour.
+            let is_number = values.first().is_some_and(|(_, product, one)| number_of(product, one).is_some());
+            (!has_chosen(values), is_number, Reverse(total), values.first().map(|(_, _, one)| one.name))
         });
         let mut shown = Vec::new();
         for mut values in groups.into_iter().take(NAMES_SHOWN_MAX) {
             values.sort_unstable_by_key(|(count, _, one)| (!is_chosen(one.value), Reverse(*count), one.value));
             let values = values.into_iter().take(VALUES_SHOWN_MAX).filter_map(|(count, product, property)| {
                 let (name, value) = texts(product, property)?;
-                let (filter, is_chosen) = (filter_of(name, value), is_chosen(property.value));
-                let (name, value) = (name.to_owned(), value.to_owned());
-                Some(PropertyCount { name, value, filter, count, is_chosen, product: product.id })
+                let filter = filter_of(name, value);
+                let is_chosen = is_chosen(property.value);
+                let name = name.to_owned();
+                let value = value.to_owned();
+                let number = number_of(product, property);
+                Some(PropertyCount { name, value, number, filter, count, is_chosen, product: product.id })
             });
             let mut values: Vec<PropertyCount> = values.collect();
-            values.sort_by_cached_key(|one| natural_key(&one.value));
+            values.sort_by_cached_key(|one| (one.number, natural_key(&one.value)));
             shown.push(values);
         }
         // The form keeps its order while the buyer chooses.
@@ -218,16 +295,24 @@ fn is_public(product: &ProductEntry, property: &ProductProperty, fields: &[u64])
 }
 
 /// Returns the variants that have one of some values.
-fn having(product: &ProductEntry, values: &[u64], fields: &[u64]) -> VariantSet {
-    let properties = product.properties.iter().filter(|property| values.contains(&property.value));
+fn having(product: &ProductEntry, chosen: &ChosenProperty, fields: &[u64]) -> VariantSet {
+    let properties = product.properties.iter().filter(|property| chosen.selects(product, property));
     let properties = properties.filter(|property| is_public(product, property, fields));
     properties.fold(VariantSet::default(), |all, property| all.or(property.variants))
 }
 
+fn field_of<'a>(product: &'a ProductEntry, property: &ProductProperty) -> Option<&'a FieldText> {
+    product.field_texts.get(property.at.checked_sub(product.options.len() + product.attributes.len())?)
+}
+
+fn number_of(product: &ProductEntry, property: &ProductProperty) -> Option<i64> {
+    field_of(product, property)?.number
+}
+
 /// Returns the name and the value as the product writes them.
 fn texts<'a>(product: &'a ProductEntry, property: &ProductProperty) -> Option<(&'a str, &'a str)> {
-    if let Some(at) = property.at.checked_sub(product.options.len() + product.attributes.len()) {
-        return product.field_texts.get(at).map(|(name, value, _)| (name.as_str(), value.as_str()));
+    if let Some(field) = field_of(product, property) {
+        return Some((field.name.as_str(), field.text.as_str()));
     }
     let Some(name) = product.options.get(property.at) else {
         let (name, value) = product.attributes.get(property.at.checked_sub(product.options.len())?)?;

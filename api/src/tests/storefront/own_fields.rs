@@ -216,7 +216,8 @@ async fn values_outlast_other_changes_copies_and_changes_of_their_definition() {
 async fn buyers_see_and_filter_by_public_values_only() {
     let bench = &shop().await;
     sencha(bench).await;
-    let fields = json!({"fields": {"taste": ["Sweet"], "hush_source": "hush2"}});
+    create(bench, FIELDS, definition("product hush_cost integer STAFF", json!({}))).await;
+    let fields = json!({"fields": {"hush_cost": 3, "taste": ["Sweet"], "degrees": 100, "picked": "2026-04-01", "hush_source": "hush2"}});
     wait_for_search(bench, &product(bench, "Mate", &[(500, 1)], fields).await).await;
 
     for (path, expected) in [
@@ -225,7 +226,11 @@ async fn buyers_see_and_filter_by_public_values_only() {
         ("/api/v2/storefront/products/sencha", r#""fields":{"grade":"B"}"#),
         ("/api/v2/storefront/products?properties=1", r#""filter":"fields.taste:Sweet","count":2"#),
         ("/p/sencha", "=&lt;b&gt;"),
+        ("/p/mate?lang=zh", "2026年04月01日"),
         ("/search", "The grade"),
+        ("/search", r#"name="range" value="fields.degrees""#),
+        ("/search?filter=fields.degrees:..0", r#"name="range" value="0""#),
+        ("/search?q=mate&range=fields.degrees&range=9&range=", "The degrees: ≥ 9"),
     ] {
         let body = String::from_utf8(open(bench, path).await.body.to_vec()).unwrap();
         assert!(body.contains(expected) && !body.contains("hush"), "{path}: {body}");
@@ -237,6 +242,15 @@ async fn buyers_see_and_filter_by_public_values_only() {
         ("filter=fields.grade:B&available=1", ""),
         ("filter=fields.hush_source:hush1", ""),
         ("q=hush1", ""),
+        ("filter=fields.hush_cost:0..", ""),
+        ("filter=fields.degrees:-5", "Sencha"),
+        ("filter=fields.degrees:100..-5", "Mate, Sencha"),
+        ("filter=fields.degrees:1..&filter=fields.grade:B", ""),
+        // shopware/shopware#13594: numbers were compared as texts.
+        ("filter=fields.degrees:9..", "Mate"),
+        // coreshop/CoreShop#1602, saleor/saleor-dashboard#6679: a limit of 0 was ignored.
+        ("range=fields.degrees&range=&range=0", "Sencha"),
+        ("range=fields.degrees&range=&range=&range=odd", "Mate, Sencha"),
     ] {
         assert_eq!(
             listed_titles(bench, &format!("/search?sort=price&{query}")).await.0.join(", "),
@@ -245,8 +259,16 @@ async fn buyers_see_and_filter_by_public_values_only() {
         );
     }
 
-    for (key, status) in [("taste", 200), ("degrees", 400), ("hush_source", 400), ("unknown", 400)] {
-        bench.send(get(&format!("/api/v2/storefront/products?filter=fields.{key}:1"))).await.expect(status);
+    for (filter, status) in [
+        ("taste:1", 200),
+        ("degrees:1..", 200),
+        ("degrees:hot", 400),
+        ("motto:1", 400),
+        ("hush_source:1", 400),
+        ("hush_cost:1", 400),
+        ("unknown:1", 400),
+    ] {
+        bench.send(get(&format!("/api/v2/storefront/products?filter=fields.{filter}"))).await.expect(status);
     }
 
     for path in ["fields?on=product", "products?properties=1"] {

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use agora_api_base::{request::query::Query, response::problem::ApiResult};
 use agora_domain::fields::{FIELD_PREFIX, FieldAccess, FieldOwner, FieldType, OwnField, OwnFields};
+use agora_views::products::NumberRange;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -87,9 +88,14 @@ impl<'a> StorefrontField<'a> {
 /// # Errors
 /// 400 if `filter` names a field that is no filter. A hidden field counts as unknown.
 pub fn check_filters(query: &Query<'_>, all: &OwnFields) -> ApiResult<()> {
-    let read = query.read_given("filter", "about no own fields but public ones with choices", |given| {
+    let is_valid = |key: &str, value: &str| {
+        let field = all.filters().find(|field| field.key == key);
+        field.is_some_and(|field| field.kind.has_choices() || NumberRange::parse(value).is_some())
+    };
+    let must_be = "about no own fields but public choices, and public integers with a range such as 5..9";
+    let read = query.read_given("filter", must_be, |given| {
         let mut named = given.split('|').filter_map(|filter| filter.trim().strip_prefix(FIELD_PREFIX)?.split_once(':'));
-        named.all(|(key, _)| all.filters().any(|field| field.key == key)).then_some(())
+        named.all(|(key, value)| is_valid(key, value)).then_some(())
     });
     read.map(drop)
 }

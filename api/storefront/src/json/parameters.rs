@@ -31,7 +31,8 @@ pub fn parameter(name: &str) -> Option<Value> {
         "available" => switch("Selects the products that can be ordered."),
         "filter" => like(
             "Colour:Red|Colour:Blue|Size:L",
-            "Values of `filter` in `properties`, separated by `|`. One variant must have one value of each property.",
+            "Values of `filter` in `properties`, separated by `|`. One variant must have one value of each property. \
+             An own integer field also takes a range, such as `fields.blade_cm:5..9` or `fields.blade_cm:5..`.",
         ),
         "price_gte" => amount("Minimum price for guests, in minor units."),
         "price_lte" => amount("Maximum price for guests, in minor units."),
