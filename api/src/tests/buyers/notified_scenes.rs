@@ -265,16 +265,26 @@ async fn unpaid_orders_with_different_numbers_cause_no_more_sms_than_the_shop_al
     newest(&bench, "SMS", "order.bank_details", 3).await;
 }
 
+/// opencart #6186 and firegento-pdf #51: a mail and the list of a parcel lacked the options.
 #[tokio::test(flavor = "multi_thread")]
-async fn the_bill_of_a_paid_order_has_its_own_fields() {
+async fn the_mails_about_a_payment_and_a_parcel_have_the_own_fields() {
     let bench = Bench::with(Mailbox::config()).await;
     let tea = prepare(&bench, 1_000).await;
     let field = json!({"on": "line", "key": "card", "type": "text", "label": "Card", "access": "BUYER"});
     bench.write(post("/api/v2/fields", field)).await.expect(201);
+    let day = json!({"on": "line", "key": "day", "type": "date", "label": "Day", "access": "BUYER"});
+    bench.write(post("/api/v2/fields", day)).await.expect(201);
 
     let (ada, _) = Shopper::customer(&bench, "ada@example.com").await;
-    ada.send(ada.line(&tea, json!({"quantity": 1, "fields": {"card": "For Grace"}}))).await.expect(200);
-    pay(&bench, &buy(&ada, &tea, "mock").await).await;
+    ada.send(change("/api/v2/me/profile", json!({"language": "zh-CN"}))).await.expect(200);
+    let fields = json!({"card": "For Grace", "day": "2030-11-20"});
+    ada.send(ada.line(&tea, json!({"quantity": 1, "fields": fields}))).await.expect(200);
+    let order = buy(&ada, &tea, "mock").await;
+    pay(&bench, &order).await;
     let (_, mail) = newest(&bench, "EMAIL", "order.paid", 1).await;
+    assert!(mail.contains("Card: For Grace · Day: 2030年11月20日"), "{mail}");
+
+    bench.write(post(&format!("/api/v2/orders/{order}/ship"), json!({}))).await.expect(200);
+    let (_, mail) = newest(&bench, "EMAIL", "order.shipped", 1).await;
     assert!(mail.contains("Card: For Grace"), "{mail}");
 }

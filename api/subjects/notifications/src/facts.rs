@@ -340,17 +340,14 @@ fn carrier_name(carrier: &CarrierCode, language: &Language) -> Option<String> {
 fn parcel(order: &Order, shipment: Option<Shipment>, language: &Language) -> MessageParcel {
     let Some(Shipment { lines, tracking, .. }) = shipment else {
         let details = order.shipping(order.steps.len()).cloned().unwrap_or_default();
-        let contents = order.lines.iter().map(|line| (line.name.clone(), line.quantity)).collect();
+        let contents = order.lines.iter().map(|line| line.quantity).enumerate().collect();
         let code = details.carrier.parse::<CarrierCode>().ok();
         let carrier = code.as_ref().and_then(|code| carrier_name(code, language)).unwrap_or(details.carrier);
         let parsed = code.zip(details.tracking_no.parse::<TrackingNo>().ok());
         let tracking_url = parsed.and_then(|(carrier, number)| carrier.tracking_url(&number));
         return MessageParcel { carrier, tracking_no: details.tracking_no, tracking_url, contents };
     };
-    let contents = lines.iter().filter_map(|units| {
-        let line = order.lines.get((units.line_id as usize).checked_sub(1)?)?;
-        Some((line.name.clone(), units.quantity))
-    });
+    let contents = lines.iter().filter_map(|units| Some(((units.line_id as usize).checked_sub(1)?, units.quantity)));
     MessageParcel {
         carrier: carrier_name(&tracking.carrier, language).unwrap_or_else(|| tracking.carrier.as_str().to_owned()),
         tracking_url: tracking.tracking_no.as_ref().and_then(|number| tracking.carrier.tracking_url(number)),

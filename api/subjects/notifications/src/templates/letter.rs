@@ -228,8 +228,13 @@ fn statement_panel(wording: &Wording<'_>) -> Option<LetterBlock> {
 
 fn parcel_blocks(parcel: &MessageParcel, wording: &Wording<'_>) -> Vec<LetterBlock> {
     let mut lines = labelled(&[("carrier", "carrier"), ("tracking_no", "tracking_no"), ("order", "order_no")], wording);
-    let contents = parcel.contents.iter().take(LINES_MAX);
-    lines.extend(contents.map(|(name, quantity)| format!("{quantity} × {}", one_line(name))));
+    if let Some(order) = &wording.facts.order {
+        lines.extend(printed(&order.fields).iter().map(|field| one_line(field)));
+        for (position, quantity) in parcel.contents.iter().take(LINES_MAX) {
+            let Some(line) = order.lines.get(*position) else { continue };
+            lines.push(with_fields(format!("{quantity} × {}", one_line(&line.name)), &line.fields));
+        }
+    }
     if parcel.contents.len() > LINES_MAX {
         lines.push(format!("{}: {}", wording.word("more_lines"), parcel.contents.len() - LINES_MAX));
     }

@@ -53,7 +53,7 @@ pub(super) fn sample(scene: Scene, language: ShopLanguage, shop: &SendingShop) -
         carrier: "DHL".to_owned(),
         tracking_no: "1234567890".to_owned(),
         tracking_url: Some("https://www.dhl.com/global-en/home/tracking.html?tracking-id=1234567890".to_owned()),
-        contents: order.lines.iter().map(|line| (line.name.clone(), line.quantity)).collect(),
+        contents: order.lines.iter().map(|line| line.quantity).enumerate().collect(),
     });
     let is_transfer = matches!(scene, Scene::OrderBankDetails | Scene::OrderReminder);
     let own_page = if scene.is_about_agents() { "/agent" } else { "/account" };

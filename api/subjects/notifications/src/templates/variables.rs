@@ -155,8 +155,8 @@ pub struct MessageParcel {
     pub tracking_no: String,
     /// The carrier's page for this parcel. Without it, the main link leads to the tracking.
     pub tracking_url: Option<String>,
-    /// The name and quantity of each line in this parcel.
-    pub contents: Vec<(String, u32)>,
+    /// The position in the order, from 0, and the quantity of each line in this parcel.
+    pub contents: Vec<(usize, u32)>,
 }
 
 impl MessageOrder {
