@@ -154,7 +154,6 @@ async fn an_order_is_found_by_its_whole_and_by_its_short_number() {
     assert_eq!(own["succeeded"], 2);
 }
 
-/// contao #7510
 /// The link led to the back end: bigcommerce/storefront-data-hooks#14. That of staff ignored the address of
 /// the console: magento/magento2#15264.
 #[tokio::test(flavor = "multi_thread")]
@@ -178,6 +177,7 @@ async fn links_lead_buyers_to_the_front_end_and_staff_to_the_console() {
     inboxes.token(NEW, "https://admin.example/console/#/password?token=").await;
 }
 
+/// contao #7510
 #[tokio::test(flavor = "multi_thread")]
 async fn a_new_password_ends_a_reset_link() {
     let (bench, mut inboxes, _) = mailing_shop().await;
