@@ -20,6 +20,7 @@ mod coupon_claims;
 mod coupons;
 mod document_grants;
 mod documents;
+mod field_corrections;
 mod flat_fees;
 mod handling;
 mod holdings;

@@ -19,6 +19,7 @@ use crate::{
     flows::{
         app_rates::with_answers,
         approvals,
+        field_corrections::correct_values,
         order_steps::{OrderStep, add_step, levels_for, move_order, use_additions},
         receipts::record,
         tax_corrections::correct_tax,
@@ -36,6 +37,9 @@ pub(super) async fn request(checkout: &Checkout<'_>, id: OrderId, action: &Order
         OrderAction::Staff(StaffOrderAction::Close) if checkout.journal.feature_level() >= AUDIT_LEVEL => {
             let policies = Arc::clone(&checkout.applied_rules()?.policies);
             OrderCommand::CloseAndReduce { policies, levels: levels_for(checkout, id)? }
+        }
+        OrderAction::Staff(StaffOrderAction::CorrectFields(correction)) => {
+            return Box::pin(correct_values(checkout, id, correction)).await;
         }
         OrderAction::Staff(action) => OrderCommand::Staff(action),
         OrderAction::Correct(OrderCorrection::Remove(removal)) => removal_command(checkout, id, removal)?,

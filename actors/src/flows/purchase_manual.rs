@@ -51,12 +51,20 @@ pub(super) async fn count_waived(
     if more_minor <= 0 {
         return Ok(());
     }
+    take_waived(checkout, id, Money::new(more_minor, quote.priced.bill.currency), decided).await
+}
+
+pub(super) async fn take_waived(
+    checkout: &Checkout<'_>,
+    id: OrderId,
+    more: Money,
+    decided: &mut Decided,
+) -> FlowResult<()> {
     let rules = approvals::rules(checkout)?;
     let Some(limit_minor) = rules.settings.waived_daily_limit_minor.filter(|_| !rules.is_owner()) else {
         return Ok(());
     };
 
-    let more = Money::new(more_minor, quote.priced.bill.currency);
     let allowance = rules.daily_use(QuotaKey::Waived, more, limit_minor, checkout.now_ms);
     approvals::take(checkout, id.0, allowance, decided).await?.map_err(|_| {
         let max = Money::new(limit_minor, rules.shop_currency);

@@ -39,6 +39,7 @@ use agora_domain::{
 pub(crate) use self::{
     agents::BuyerAgents,
     app_rates::{AppFee, not_offered},
+    own_fields::ValueFault,
     stock::StockNeeds,
     supply::{OwnChanges, QuoteError, Supply},
 };

@@ -24,7 +24,7 @@ use crate::{read::ReadView, rules::ShopRules};
 /// Maximum number of characters of an unknown key that a rejection repeats.
 const KEY_SHOWN_CHARS_MAX: usize = 40;
 
-struct ValueFault {
+pub(crate) struct ValueFault {
     reason: &'static str,
     key: String,
     message: String,
@@ -35,11 +35,15 @@ impl ValueFault {
         Self { reason, key: key.chars().take(KEY_SHOWN_CHARS_MAX).collect(), message: message.to_owned() }
     }
 
-    fn not_offered(key: &str) -> Self {
+    pub(crate) fn not_offered(key: &str) -> Self {
         Self::new("NOT_OFFERED", key, "is not offered: order without it")
     }
 
-    fn refusal(self, item: Option<(usize, SkuId)>) -> CodedRefusal {
+    pub(crate) fn no_price(key: &str, currency: Currency) -> Self {
+        Self::new("NO_PRICE", key, &format!("has no price in {currency}"))
+    }
+
+    pub(crate) fn refusal(self, item: Option<(usize, SkuId)>) -> CodedRefusal {
         let Self { reason, key, message } = self;
         let mut details = json!({"reason": reason, "key": key});
         let mut owner = "the order".to_owned();
@@ -148,7 +152,7 @@ fn read_line<'a>(
         let room_minor = AMOUNT_MINOR_MAX - surcharge_of(&line.entries);
         match rules.conditions.surcharge(field, currency, &goods, valid).filter(|minor| *minor <= room_minor) {
             Some(minor) => line.entries[at].surcharge_minor = minor,
-            None => line.fault = Some(ValueFault::new("NO_PRICE", &field.key, &format!("has no price in {currency}"))),
+            None => line.fault = Some(ValueFault::no_price(&field.key, currency)),
         }
     }
     Ok(line)

@@ -8,7 +8,6 @@ use agora_domain::{
     buyers::{ExceptionConsent, VatResult},
     catalogue::{Product, WithdrawalException},
     document::DocumentBody,
-    fields::{FieldAccess, FieldOwner, FieldType},
     id::PrefixedId,
     invoices::OrderBilling,
     pricing::{RuleSet, RuleStatus},
@@ -133,27 +132,22 @@ impl ReadView {
     /// # Errors
     /// Storage errors.
     pub fn is_excepted_from_withdrawal(&self, orders: &[Arc<Order>], line_id: u32) -> Result<bool> {
-        let Some((first, line_id)) = line_history(orders, line_id).last() else { return Ok(false) };
-        self.was_sold_excepted(first, first.lines[line_id as usize - 1].sku)
+        let Some((first, first_id)) = line_history(orders, line_id).last() else { return Ok(false) };
+        let sku = first.lines[first_id as usize - 1].sku;
+        Ok(orders[0].is_personalised(line_id) || self.was_sold_excepted(first, sku)?)
     }
 
     /// Whether a line or a component of its bundle is excepted, so that only staff can take it back. The
     /// page of a bundle does not name the exceptions of its components, so the buyer can still ask.
-    /// The same holds for a line with a text of the buyer, such as an engraving.
     ///
     /// # Errors
     /// Storage errors.
     pub fn has_excepted_goods(&self, orders: &[Arc<Order>], line_id: u32) -> Result<bool> {
-        let Some((first, line_id)) = line_history(orders, line_id).last() else { return Ok(false) };
-        let values = first.line_fields(line_id as usize - 1);
-        if !values.is_empty() {
-            let all = self.own_fields()?;
-            let mut fields = values.iter().filter_map(|entry| all.find(FieldOwner::Line, &entry.key));
-            if fields.any(|field| field.kind == FieldType::Text && field.access == FieldAccess::Buyer) {
-                return Ok(true);
-            }
+        if self.is_excepted_from_withdrawal(orders, line_id)? {
+            return Ok(true);
         }
 
+        let Some((first, line_id)) = line_history(orders, line_id).last() else { return Ok(false) };
         let sku = first.lines[line_id as usize - 1].sku;
         let bundles = first.bundles();
         for component in bundles.get(&sku).into_iter().flat_map(|policy| &policy.bundle) {
@@ -161,7 +155,7 @@ impl ReadView {
                 return Ok(true);
             }
         }
-        self.was_sold_excepted(first, sku)
+        Ok(false)
     }
 
     fn was_sold_excepted(&self, first: &Order, sku: SkuId) -> Result<bool> {

@@ -7,7 +7,7 @@ use agora_actors::ShopRules;
 use agora_api_base::response::problem::ApiResult;
 use agora_domain::{
     document::DocumentId,
-    fields::FieldOwner,
+    fields::{FieldOwner, OwnField},
     fulfilment::{CarrierCode, KNOWN_CARRIERS, TrackingNo},
     order::PaymentMethod,
     pricing::{FlashSale, RuleSet, SAME_PLACES, ShippingZone},
@@ -93,14 +93,15 @@ pub fn quantity_max(variant: &ShownVariant, rules: &ShopRules) -> u64 {
     cap.into_iter().chain(rules.checkout.line_quantity_max.map(u64::from)).fold(units, u64::min)
 }
 
-/// Whether buyers fill in own fields when they add a variant to the cart.
-pub fn asks_fields(rows: &StoreRows, variant: Option<&ShownVariant>) -> ApiResult<bool> {
+/// Returns the own fields that buyers fill in when they add a variant to the cart.
+pub fn asked_fields<'a>(rows: &'a StoreRows, variant: Option<&ShownVariant>) -> ApiResult<Vec<&'a OwnField>> {
     let rules = &rows.offers.rules;
-    let fields = rules.open_fields(FieldOwner::Line, true);
-    let Some(variant) = variant.filter(|_| !fields.is_empty()) else { return Ok(false) };
+    let mut fields = rules.open_fields(FieldOwner::Line, true);
+    let Some(variant) = variant.filter(|_| !fields.is_empty()) else { return Ok(Vec::new()) };
 
     let goods = rows.view().goods_facts(variant.sku_id)?;
-    Ok(fields.iter().any(|field| rules.conditions.asks(field, &goods)))
+    fields.retain(|field| rules.conditions.asks(field, &goods));
+    Ok(fields)
 }
 
 pub fn add_to_cart(visit: &Visit, variant: &ShownVariant, rules: &ShopRules, has_fields: bool) -> Markup {

@@ -573,7 +573,7 @@ fn product(visit: &Visit, shop: &ShopFrame, rows: &StoreRows, name: &str) -> Api
         related: &related,
         rules: &rows.offers.rules,
         announces_stock: is_sold_out && rows.announces_stock()?,
-        asks_fields: buying::asks_fields(rows, product::chosen_variant(visit, &product))?,
+        asked_fields: &buying::asked_fields(rows, product::chosen_variant(visit, &product))?,
     };
     Ok(page(product::product_page(visit, shop, &view)))
 }

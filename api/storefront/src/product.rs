@@ -6,7 +6,7 @@
 use agora_actors::ShopRules;
 use agora_api_base::response::price::price_text;
 use agora_domain::{
-    fields::{FieldOwner, FieldType, FieldValues},
+    fields::{FieldOwner, FieldType, FieldValues, OwnField},
     id::PrefixedId,
 };
 use maud::{Markup, html};
@@ -34,7 +34,7 @@ pub struct ProductPageContent<'a> {
     pub rules: &'a ShopRules,
     /// Whether buyers can ask to be told when a variant is back.
     pub announces_stock: bool,
-    pub asks_fields: bool,
+    pub asked_fields: &'a [&'a OwnField],
 }
 
 /// Returns the variant that the address names, or else the default one.
@@ -45,7 +45,7 @@ pub fn chosen_variant<'a>(visit: &Visit, product: &'a ShownProduct) -> Option<&'
 }
 
 pub fn product_page(visit: &Visit, shop: &ShopFrame, view: &ProductPageContent<'_>) -> (PageHead, Markup) {
-    let ProductPageContent { product, categories, related, rules, announces_stock, asks_fields } = *view;
+    let ProductPageContent { product, categories, related, rules, announces_stock, asked_fields } = *view;
     let content = &product.content;
     let chosen = chosen_variant(visit, product);
     let price = chosen.map(|variant| price_text(variant.price, shop.currency, visit.formats)).unwrap_or_default();
@@ -84,8 +84,8 @@ pub fn product_page(visit: &Visit, shop: &ShopFrame, view: &ProductPageContent<'
         breadcrumbs => category_links(visit, categories, None),
         tiles => shelf(visit, shop, related),
         stock => &stock,
-        add_to_cart => orderable.map(|variant| part(add_to_cart(visit, variant, rules, asks_fields))),
-        terms => orderable.map(|variant| part(facts(visit, shop, content, variant, rules))),
+        add_to_cart => orderable.map(|variant| part(add_to_cart(visit, variant, rules, !asked_fields.is_empty()))),
+        terms => orderable.map(|variant| part(facts(visit, shop, content, variant, rules, asked_fields))),
         tell_me => sold_out.filter(|_| announces_stock).map(|variant| part(tell_me(variant))),
         safety => part(safety(visit, product)),
     };

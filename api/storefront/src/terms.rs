@@ -4,7 +4,8 @@ use agora_actors::ShopRules;
 use agora_api_base::response::price::price_text;
 use agora_domain::{
     Money,
-    catalogue::Product,
+    catalogue::{Product, WithdrawalException},
+    fields::OwnField,
     id::PrefixedId,
     pricing::{BillPresale, DeliveryDays, FlashSale, MissedBalance, RuleSet, RuleStatus, ShippingMethod},
 };
@@ -54,7 +55,14 @@ pub fn price_note(visit: &Visit, shop: &ShopFrame, variant: &ShownVariant) -> Ma
 }
 
 /// Returns the list below "Add to cart".
-pub fn facts(visit: &Visit, shop: &ShopFrame, product: &Product, variant: &ShownVariant, rules: &ShopRules) -> Markup {
+pub fn facts(
+    visit: &Visit,
+    shop: &ShopFrame,
+    product: &Product,
+    variant: &ShownVariant,
+    rules: &ShopRules,
+    asked: &[&OwnField],
+) -> Markup {
     let (offer, set) = (&variant.offer, rules.pricing.set());
     let mut facts = Vec::new();
     facts.extend(offer.flash_sale.as_ref().map(|(_, sale, units)| flash_sale(visit, shop, offer, sale, *units)));
@@ -73,16 +81,26 @@ pub fn facts(visit: &Visit, shop: &ShopFrame, product: &Product, variant: &Shown
     {
         facts.push(fact("truck", visit.say("The delivery time begins when the balance is paid."), ""));
     }
-    let exception = product.withdrawal_exception.filter(|_| rules.consumer.withdrawal.is_some());
-    facts.extend(exception.map(|exception| fact("package", exception_text(visit, exception), "")));
-    if let Some(right) = rules.consumer.withdrawal.filter(|_| exception.is_none()) {
-        let title =
-            visit.fill("{days}-day right of withdrawal from delivery, without a reason", &[("days", &right.days)]);
-        facts.push(fact("package", &title, ""));
-    }
+    facts.extend(withdrawal(visit, product, rules, asked));
     html! {
         @if !facts.is_empty() { ul.facts { @for fact in facts { (fact) } } }
     }
+}
+
+fn withdrawal(visit: &Visit, product: &Product, rules: &ShopRules, asked: &[&OwnField]) -> Option<Markup> {
+    let right = rules.consumer.withdrawal?;
+    let is_always_personalised = asked.iter().any(|field| field.personalises && field.required);
+    let exception = is_always_personalised.then_some(WithdrawalException::CustomMade).or(product.withdrawal_exception);
+    let title = match exception {
+        None => visit.fill("{days}-day right of withdrawal from delivery, without a reason", &[("days", &right.days)]),
+        Some(sealed @ WithdrawalException::Sealed) => exception_text(visit, sealed).to_owned(),
+        Some(other) => return Some(fact("package", exception_text(visit, other), "")),
+    };
+
+    let personalising = asked.iter().filter(|field| field.personalises);
+    let names = Vec::from_iter(personalising.map(|field| field.label_in(visit.language.tag()))).join(" · ");
+    let note = (!names.is_empty()).then(|| visit.fill("No right of withdrawal with: {names}", &[("names", &names)]));
+    Some(fact("package", &title, &note.unwrap_or_default()))
 }
 
 fn fact(symbol: &str, title: &str, note: &str) -> Markup {

@@ -26,7 +26,7 @@ pub async fn create(client: &Client) -> anyhow::Result<()> {
         json!({
             "on": "line", "key": "lid_text", "type": "text", "max": 20, "label": "Engraving on the lid", "access": "BUYER",
             "condition": "line.product.fields.engravable", "surcharge": {CURRENCY: "2000 + 100 * (value|length)"},
-            "translations": {"zh-CN": {"label": "壶盖刻字"}},
+            "personalises": true, "translations": {"zh-CN": {"label": "壶盖刻字"}},
         }),
     ];
     for (number, field) in definitions.iter().enumerate() {

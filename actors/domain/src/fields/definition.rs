@@ -121,6 +121,10 @@ pub struct OwnField {
     #[serde(default)]
     #[schemars(extend("additionalProperties" = {"type": "string", "maxLength": 1_000}))]
     pub surcharge: BTreeMap<String, String>,
+    /// Whether a value makes the goods for their buyer, as an engraving does. Such a line is sold without the
+    /// right of withdrawal, and only staff can cancel it once it is paid or confirmed. Absent if false.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub personalises: bool,
     /// Fields are shown by ascending position, then by age.
     #[serde(default)]
     #[schemars(transform = form::whole(0, 1_000))]
@@ -151,6 +155,7 @@ impl OwnField {
             choices: Vec::new(),
             condition: None,
             surcharge: BTreeMap::new(),
+            personalises: false,
             position: 0,
             archived: false,
             translations: BTreeMap::new(),
@@ -211,6 +216,7 @@ impl OwnField {
             ("/choices", !self.choices.is_empty(), self.kind.has_choices(), "of the types choice and choices"),
             ("/condition", self.condition.is_some(), is_ordered, "of orders and lines"),
             ("/surcharge", !self.surcharge.is_empty(), is_of_line, "of lines"),
+            ("/personalises", self.personalises, is_of_line && is_entered, "of lines with the access BUYER"),
         ] {
             check.require(is_possible || !is_used, at, format_args!("is only for fields {others}"));
         }

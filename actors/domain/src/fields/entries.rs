@@ -24,6 +24,8 @@ pub struct FieldEntry {
     pub value: FieldValue,
     /// Whether the buyer sees it.
     pub is_public: bool,
+    /// See [`OwnField::personalises`].
+    pub personalises: bool,
     /// Its part of the unit price, before a deduction of the home tax.
     pub surcharge_minor: i64,
     /// The value in the reader's language.
@@ -40,6 +42,7 @@ impl FieldEntry {
             kind: field.kind,
             value,
             is_public: field.is_public(),
+            personalises: field.personalises,
             surcharge_minor: 0,
             translated: None,
         }
@@ -112,6 +115,8 @@ pub struct FieldCorrection {
     pub line_id: Option<u32>,
     pub set: Vec<FieldEntry>,
     pub removed_keys: Vec<String>,
+    /// Whether the new values may have a higher surcharge than the buyer pays.
+    pub waives_surcharge: bool,
 }
 
 pub fn values_of(entries: &[FieldEntry]) -> FieldValues {

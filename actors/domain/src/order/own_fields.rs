@@ -51,6 +51,11 @@ impl Order {
         surcharge_of(self.line_fields(line_id as usize - 1))
     }
 
+    /// Whether a line is made for its buyer, who therefore cannot cancel it or withdraw from it.
+    pub fn is_personalised(&self, line_id: u32) -> bool {
+        self.line_fields(line_id as usize - 1).iter().any(|entry| entry.personalises)
+    }
+
     /// Returns the ids and quantities of the purchased lines of a SKU, which reach a quantity price together.
     pub fn lines_of(&self, sku: SkuId) -> impl Iterator<Item = (u32, u32)> {
         self.purchased().zip(1..).filter(move |((own, _), _)| *own == sku).map(|((_, units), id)| (id, units))

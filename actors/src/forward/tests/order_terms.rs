@@ -25,7 +25,8 @@ pub(super) fn own_fields() -> [Command; 2] {
     let field = OwnField::new(FieldOwner::Line, "engraving", FieldType::Text, FieldAccess::Buyer);
     let set = vec![FieldEntry::new(&field, FieldValue::Text("Ada".into()))];
     let extras = PurchaseExtras::of(values_of(&set), vec![None, Some(values_of(&set))]);
-    let correction = FieldCorrection { line_id: Some(1), set, removed_keys: vec!["font".into()] };
+    let correction =
+        FieldCorrection { line_id: Some(1), set, removed_keys: vec!["font".into()], waives_surcharge: true };
     let action = OrderAction::Staff(StaffOrderAction::CorrectFields(Box::new(correction)));
     [Command::place(Purchase::default()).extended(&[extras]), Command::OrderAction { order: OrderId(Uid(7)), action }]
 }

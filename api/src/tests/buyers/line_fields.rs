@@ -3,7 +3,10 @@
 use agora_api_base::response::schema::merge;
 
 use super::*;
-use crate::tests::rules::{check_invalid, create};
+use crate::tests::{
+    console::load,
+    rules::{check_invalid, create},
+};
 
 struct Cutler {
     bench: Bench,
@@ -45,7 +48,8 @@ impl Cutler {
         let [knife, long_knife] = [0_usize, 1].map(|at| text(&product["variants"][at]["sku_id"]));
 
         let surcharge = json!({"CNY": "500 + 50 * (value|length)"});
-        let engraving = field(&bench, json!({"key": "engraving", "max": 20, "surcharge": surcharge})).await;
+        let engraving = json!({"key": "engraving", "max": 20, "surcharge": surcharge, "personalises": true});
+        let engraving = field(&bench, engraving).await;
         Self { buyer: bench.account(1_000_000).await, bench, knife, long_knife, engraving }
     }
 
@@ -291,8 +295,8 @@ async fn batches_additions_and_corrections_have_their_own_values() {
     let correct = async |line: u32, value: Value| {
         shop.step(&order, "fields", json!({"line_id": line, "fields": {"engraving": value}})).await
     };
-    let corrected = correct(1, json!("Adaline")).await.expect(200);
-    assert_eq!(engravings(&corrected), json!(["Adaline"]));
+    let corrected = correct(1, json!("Ida")).await.expect(200);
+    assert_eq!(engravings(&corrected), json!(["Ida"]));
     assert_eq!(prices(&corrected), json!([8_650]));
     correct(1, Value::Null).await.problem(409, "FIELD_INVALID");
     correct(2, json!("Eve")).await.problem(404, "NOT_FOUND");
@@ -367,17 +371,95 @@ async fn a_client_that_sees_no_recipient_sees_no_entered_text() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_date_or_a_text_of_staff_does_not_personalise_goods() {
+async fn personalised_goods_are_announced_as_final_and_stay_as_they_were_sold() {
     let shop = Cutler::open().await;
-    field(&shop.bench, json!({"key": "serial", "access": "PUBLIC"})).await;
-    field(&shop.bench, json!({"key": "day", "type": "date"})).await;
-    let order = shop.paid(&[("", 1)]).await;
-    let values = json!({"line_id": 1, "fields": {"serial": "K1", "day": "2030-01-01"}});
-    shop.step(&order, "fields", values).await.expect(200);
+    let of_order = json!({"on": "order", "key": "no", "type": "text", "label": "No", "personalises": true});
+    check_invalid(&shop.post("fields", of_order).await, "/personalises");
+    let card = field(&shop.bench, json!({"key": "card", "label": "Card"})).await;
 
-    let view = shop.bench.state.shop.read_local().unwrap();
-    let orders = view.order_with_originals(agora_domain::OrderId::parse_number_or_id(&order).unwrap()).unwrap();
-    assert!(!view.has_excepted_goods(&orders, 1).unwrap());
+    let buy = async |key: &str, is_paid: bool| {
+        let guest = Shopper::guest(&shop.bench).await;
+        let cart = guest.add_item(json!({"sku_id": shop.knife, "quantity": 1, "fields": {key: "Ada"}})).await;
+        assert_eq!(cart.expect(200)["lines"][0]["personalised"] == true, key == "engraving");
+
+        let order = guest.check_out(as_guest()).await.expect(201);
+        if is_paid {
+            shop.step(&text(&order["order_no"]), "pay", json!({"provider": "mock"})).await.expect(200);
+        }
+        order
+    };
+    let cancel = async |order: &Value| {
+        let request = post(&format!("/api/v2/orders/{}/cancel", text(&order["order_no"])), json!({}));
+        shop.bench.write(with(request, &text(&order["order_token"]))).await
+    };
+    cancel(&buy("engraving", false).await).await.expect(200);
+    let engraved = buy("engraving", true).await;
+    let with_card = buy("card", true).await;
+    cancel(&engraved).await.problem(409, "INVALID_TRANSITION");
+
+    let right = json!({"days": 14, "return_days": 14, "refunds_shipping": true});
+    shop.bench.change_consumer_rules(json!({"withdrawal": right})).await;
+    for (required, notice) in [(false, "No right of withdrawal with: Engraving<"), (true, "Excluded from the right")] {
+        shop.set(&shop.engraving, json!({"required": required})).await;
+        let page = load(&shop.bench, Method::GET, "/p/knife?lang=en", &[]).await;
+        let page = String::from_utf8_lossy(&page.body);
+        assert!(page.contains(notice) && page.contains("14-day right") != required, "{page}");
+    }
+
+    shop.set(&shop.engraving, json!({"personalises": false})).await;
+    shop.set(&card, json!({"personalises": true})).await;
+    shop.bench.archive_feed().await;
+    let returnable = shop.get(&format!("orders/{}/returnable", text(&engraved["order_no"]))).await.expect(200);
+    assert_eq!(returnable["lines"][0]["personalised"], true);
+    assert_eq!(returnable["withdrawal"]["excepted_line_ids"], json!([1]));
+    cancel(&engraved).await.problem(409, "INVALID_TRANSITION");
+    cancel(&with_card).await.expect(200);
+    shop.step(&text(&engraved["order_no"]), "cancel", json!({})).await.expect(200);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_correction_waives_a_surcharge_only_on_request_and_within_the_limits() {
+    let shop = Cutler::open().await;
+    let order = shop.paid(&[("Grace", 1), ("", 2)]).await;
+    field(&shop.bench, json!({"key": "box", "surcharge": {"EUR": "100"}})).await;
+    field(&shop.bench, json!({"key": "sheath", "condition": format!("line.sku_id == '{}'", shop.long_knife)})).await;
+    shop.set("/api/v2/config/refunds", json!({"approval_above_minor": 1_400, "waived_daily_limit_minor": 1_500})).await;
+    let key = json!({"name": "desk", "permissions": ["orders:read", "orders:write"]});
+    let key = text(&shop.post("api-keys", key).await.expect(201)["secret"]);
+
+    let correct = async |line: u32, name: &str, value: &str, waives: bool| {
+        let body = json!({"line_id": line, "fields": {name: value}, "waive_surcharge": waives});
+        shop.bench.write(with(post(&format!("/api/v2/orders/{order}/fields"), body), &key)).await
+    };
+    let unpaid = correct(2, "engraving", "Ada", false).await.problem(409, "FIELD_INVALID");
+    assert_eq!(unpaid["details"], json!({"reason": "UNPAID", "surcharge": money(1_300)}));
+    for (line, name, value, waives, reason) in [
+        (1, "engraving", "Ada", false, None),
+        (1, "engraving", "Grete", false, None),
+        (1, "engraving", "Gretel", false, Some("UNPAID")),
+        (1, "box", "Oak", true, Some("NO_PRICE")),
+        (1, "sheath", "Red", true, Some("NOT_OFFERED")),
+        (2, "engraving", "Grace", true, Some("WAIVED")),
+        (2, "engraving", "Ada", true, None),
+        (2, "engraving", "Emmy", true, None),
+        (2, "engraving", "Emmely", true, Some("WAIVED_TODAY")),
+    ] {
+        let answer = correct(line, name, value, waives).await.expect(if reason.is_some() { 409 } else { 200 });
+        assert_eq!(answer["details"]["reason"].as_str(), reason, "{value}");
+    }
+
+    shop.set(&shop.engraving, json!({"surcharge": {"CNY": "2000"}})).await;
+    let corrected = correct(1, "engraving", "Greta", false).await.expect(200);
+    assert_eq!(engravings(&corrected), json!(["Greta", "Emmy"]));
+    assert_eq!(prices(&corrected), json!([8_750, 8_000]));
+
+    let shipped = shop.shipped(&[("", 1)]).await;
+    let late = json!({"line_id": 1, "fields": {"engraving": "Ada"}, "waive_surcharge": true});
+    shop.step(&shipped, "fields", late).await.expect(200);
+    for (number, expected) in [(&order, json!([true, true])), (&shipped, json!([null]))] {
+        let returnable = shop.get(&format!("orders/{number}/returnable")).await.expect(200);
+        assert_eq!(column(&returnable["lines"], "personalised"), expected);
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

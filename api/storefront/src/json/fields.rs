@@ -49,6 +49,8 @@ struct StorefrontField<'a> {
     has_condition: bool,
     /// Whether a value can raise the price.
     has_surcharge: bool,
+    /// Whether a line with a value is sold without the right of withdrawal.
+    personalises: bool,
 }
 
 impl<'a> StorefrontFields<'a> {
@@ -81,6 +83,7 @@ impl<'a> StorefrontField<'a> {
             choice_labels: field.choices.iter().map(|choice| (choice.as_str(), field.choice_in(choice, tag))).collect(),
             has_condition: field.condition.is_some(),
             has_surcharge: !field.surcharge.is_empty(),
+            personalises: field.personalises,
         }
     }
 }

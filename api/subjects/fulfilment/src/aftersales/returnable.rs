@@ -53,7 +53,7 @@ struct RevocableView {
     is_possible: bool,
     /// The end of the time to withdraw; null until the last goods have arrived.
     until: Option<Timestamp>,
-    /// The lines whose products were sold with a statutory exception.
+    /// The personalised lines, and those whose products were sold with a statutory exception.
     excepted_line_ids: Vec<u32>,
     /// Those, and the bundles with an excepted component. Only staff can withdraw or cancel them.
     staff_line_ids: Vec<u32>,
@@ -75,6 +75,9 @@ struct ReturnableLine {
     picture: Option<String>,
     #[serde(flatten)]
     entered: Option<EnteredView>,
+    /// Whether its values make it for the buyer, so that only staff can cancel it. Absent if false.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    personalised: bool,
     /// Whether a promotion has added the line.
     gift: bool,
     /// Units for which a case can be opened.
@@ -126,6 +129,7 @@ fn show_returnable(call: &Call, view: &ReadView, id: OrderId) -> ApiResult<Reply
             name: unit.name,
             picture: unit.picture,
             entered: EnteredView::of(&call.caller.shown_entries(order.line_fields(line_id as usize - 1)), false),
+            personalised: order.is_personalised(line_id),
             gift,
             shipped,
             unshipped,

@@ -22,7 +22,7 @@ use agora_domain::{
     AccountId, Money, OrderId, SkuId,
     buyers::{Cart, CartArea, CartLine, CartStatus},
     document::DocumentId,
-    fields::{FieldOwner, FieldValues},
+    fields::{FieldOwner, FieldValues, OwnFields},
     order::PaymentMethod,
     payments::ShownPaymentMethod,
     pricing::ShippingMethod,
@@ -108,6 +108,9 @@ struct CartLineView {
     /// The values of own fields. Absent without any.
     #[serde(skip_serializing_if = "FieldValues::is_empty")]
     fields: FieldValues,
+    /// Whether a value makes it for the buyer, who then cannot return it without a reason. Absent if false.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    personalised: bool,
     sku_id: Text<SkuId>,
     /// The `sku_code`.
     code: String,
@@ -202,7 +205,7 @@ pub fn show_priced(call: &Call, prices: CartPrices, stored: StoredCart, success:
     let CartPrices { ref view, mut priced, deliveries, .. } = prices;
     let rules = call.api.shop.rules()?;
     let mut lines: Vec<CartLineView> =
-        cart.lines.iter().map(|line| show_line(view, &priced, line)).collect::<ApiResult<_>>()?;
+        cart.lines.iter().map(|line| show_line(view, &rules.fields, &priced, line)).collect::<ApiResult<_>>()?;
     if let Some(language) = buyer_language(call)? {
         let quoted = priced.quote.iter_mut().flat_map(|quote| &mut quote.lines).map(|line| (line.sku, &mut line.name));
         for (sku, name) in lines.iter_mut().map(|line| (line.sku_id.0, &mut line.name)).chain(quoted) {
@@ -300,7 +303,7 @@ fn own_id(line: &CartLine) -> Option<String> {
     (!line.fields.is_empty()).then(|| line.id())
 }
 
-fn show_line(view: &ReadView, priced: &CartQuote, line: &CartLine) -> ApiResult<CartLineView> {
+fn show_line(view: &ReadView, fields: &OwnFields, priced: &CartQuote, line: &CartLine) -> ApiResult<CartLineView> {
     // A view from before a write may lack the SKU of a simultaneous one. The write must not fail for it.
     let terms = view.sku(line.sku_id)?.map(|sku| sku.terms);
     let sellable = priced.position(line).is_some();
@@ -312,6 +315,11 @@ fn show_line(view: &ReadView, priced: &CartQuote, line: &CartLine) -> ApiResult<
     Ok(CartLineView {
         id: own_id(line),
         fields: line.fields.clone(),
+        personalised: line
+            .fields
+            .keys()
+            .filter_map(|key| fields.find(FieldOwner::Line, key))
+            .any(|field| field.personalises),
         sku_id: Text(line.sku_id),
         code: terms.as_ref().map(|terms| terms.code.clone()).unwrap_or_default(),
         name: terms.as_ref().map(|terms| terms.name.clone()).unwrap_or_default(),

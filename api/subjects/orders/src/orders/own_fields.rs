@@ -37,6 +37,9 @@ struct OrderFieldsChange {
     line_id: Option<Ranged<u32, 1, { LINES_MAX as i64 }>>,
     /// The values that change. Null removes one, unless a surcharge was charged for it.
     fields: GivenValues,
+    /// Accepts values with a higher surcharge, which is not charged. It counts towards the limits of manual orders.
+    #[serde(default)]
+    waive_surcharge: bool,
 }
 
 async fn correct(mut call: Call) -> ApiResult<Reply> {
@@ -46,8 +49,9 @@ async fn correct(mut call: Call) -> ApiResult<Reply> {
     let line_id: Option<u32> = check.value("/line_id", given.line_id);
 
     let view = identity::read(&call.api, Consistency::Linearizable, None).await?;
-    let sent =
-        SentRequest::of_content(&call, &view, json_text(&(order.number(), line_id, &given.fields.0)).as_bytes())?;
+    let waives_surcharge = given.waive_surcharge;
+    let content = json_text(&(order.number(), line_id, &given.fields.0, waives_surcharge));
+    let sent = SentRequest::of_content(&call, &view, content.as_bytes())?;
     if let Some(written) = sent.answer()? {
         return show_written(&call, Success::Ok, &written);
     }
@@ -58,7 +62,7 @@ async fn correct(mut call: Call) -> ApiResult<Reply> {
     let removed_keys = given.fields.0.into_keys().filter(|key| !values.contains_key(key)).collect();
     let set =
         values.into_iter().filter_map(|(key, value)| Some(FieldEntry::new(fields.find(on, &key)?, value))).collect();
-    let correction = check.done(Some(FieldCorrection { line_id, set, removed_keys }))?;
+    let correction = check.done(Some(FieldCorrection { line_id, set, removed_keys, waives_surcharge }))?;
 
     let command = staff_command(order, StaffOrderAction::CorrectFields(Box::new(correction)));
     show_written(&call, Success::Ok, &call.write_under(sent.key, command).await?)

@@ -143,9 +143,11 @@ async fn submit(call: &Call, order: OrderId, mut command: Command) -> ApiResult<
     show_written(call, Success::Ok, &call.write_under(key, command).await?)
 }
 
-/// The shop may already be making goods that were sold without the right of withdrawal.
+/// The shop may already be making goods that are personalised, or were sold without the right of withdrawal.
 async fn check_not_excepted(call: &Call, id: OrderId) -> ApiResult<()> {
-    if call.api.shop.rules()?.consumer.withdrawal.is_none() {
+    let rules = call.api.shop.rules()?;
+    let has_right = rules.consumer.withdrawal.is_some();
+    if !has_right && rules.fields.is_empty() {
         return Ok(());
     }
 
@@ -153,9 +155,11 @@ async fn check_not_excepted(call: &Call, id: OrderId) -> ApiResult<()> {
     let orders = view.order_with_originals(id)?;
     let binding = orders.first().filter(|order| !order.status().awaits_payment() && !order.status().is_cancelled());
     for (line, line_id) in binding.into_iter().flat_map(|order| order.line_progress()).zip(1..) {
-        if line.unshipped > 0 && view.has_excepted_goods(&orders, line_id)? {
+        let needs_staff =
+            orders[0].is_personalised(line_id) || (has_right && view.has_excepted_goods(&orders, line_id)?);
+        if line.unshipped > 0 && needs_staff {
             let detail =
-                format!("line {line_id} may be made to order, or has no right of withdrawal: ask the shop to cancel");
+                format!("line {line_id} is made to order, or has no right of withdrawal: ask the shop to cancel");
             return Err(Problem::new(Code::InvalidTransition, detail));
         }
     }
