@@ -154,7 +154,10 @@ fn a_restore_keeps_prior_prices_and_the_right_under_which_an_order_was_placed() 
         wait_for("the prior price", || prior() == money(prior_minor));
     };
     let ada = shop.call("POST", "/customers", &json!({"name": "Ada", "email": "ada@example.com"}));
-    let order = shop.call("POST", "/orders", &json!({"user_id": ada["id"], "items": [{"sku_id": sku, "quantity": 1}]}));
+    let card = json!({"on": "line", "key": "card", "type": "text", "label": "Card", "surcharge": {"CNY": "200"}});
+    shop.call("POST", "/fields?", &card);
+    let items = json!([{"sku_id": sku, "quantity": 1, "fields": {"card": "For Grace"}}]);
+    let order = shop.call("POST", "/orders", &json!({"user_id": ada["id"], "items": items}));
     shop.backup("create");
 
     reduce(&lamp, 5_000, 6_999);
@@ -170,6 +173,8 @@ fn a_restore_keeps_prior_prices_and_the_right_under_which_an_order_was_placed() 
     assert_eq!(shop.get("/storefront/products/lamp")["variants"][0]["fields"]["watts"], 40);
 
     let order = format!("/orders/{}", text(&order, "order_no"));
+    let line = shop.get(&order)["lines"][0].take();
+    assert_eq!(json!([line["fields"]["card"], line["unit_price"]]), json!(["For Grace", money(7_199)]));
     assert_eq!(shop.get(&format!("{order}/returnable"))["withdrawal"]["needs_confirmation"], true);
     shop.call("POST", &format!("{order}/confirm-revocation"), &json!({}));
     assert_eq!(shop.get(&order)["status"], "CANCELLED");
