@@ -49,7 +49,11 @@ function AddToCart({ sku, most, fields }) {
     );
   };
   return html`
-    ${entered.view}
+    ${entered.view && html`
+      <form key="fields" class="stack" novalidate onSubmit=${on(add)}>
+        ${entered.view}
+      </form>
+    `}
     <form class="line" data-gap="l" ref=${form} onSubmit=${on(add)}>
       <${Stepper} label=${t('Quantity')} value=${quantity} min=${1} max=${max} onInput=${choose} />
       <button class="btn" data-kind="main" data-size="l" aria-busy=${isBusy}>

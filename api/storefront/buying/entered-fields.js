@@ -94,6 +94,7 @@ export function useLineFields(sku_id, stored) {
 export function useOrderFields() {
   const inputs = useInputs('order', cart.value.asked_fields ?? [], cart.value.fields);
   const timer = useRef(/** @type {any} */ (0));
+  const latest = useRef(inputs.values);
   const store = async () => {
     clearTimeout(timer.current);
     const isStored = Object.entries(inputs.patch).every(
@@ -101,8 +102,15 @@ export function useOrderFields() {
     );
     if (!isStored) await changeCart({ fields: inputs.patch });
   };
+  // A text that is not finished must not keep a ticked box from having its effect.
+  const storeValid = (/** @type {{ errors?: { pointer: string }[] }} */ { errors = [] }) => {
+    const valid = Object.entries(inputs.patch).filter(([key]) => errors.every(one => one.pointer !== `/fields/${key}`));
+    const isLatest = latest.current === inputs.values;
+    if (errors.length && valid.length && isLatest) changeCart({ fields: Object.fromEntries(valid) }).catch(() => {});
+  };
   useLayoutEffect(() => {
-    timer.current = setTimeout(() => store().catch(() => {}), TYPING_MS);
+    latest.current = inputs.values;
+    timer.current = setTimeout(() => store().catch(storeValid), TYPING_MS);
     return () => clearTimeout(timer.current);
   }, [inputs.values, String(cart.value.asked_fields)]);
 
