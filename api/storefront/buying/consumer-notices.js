@@ -9,6 +9,12 @@ import { shopRules } from './shop-rules.js';
 
 const { withdrawal, guarantee_picture: picture } = shopRules.consumer;
 
+/** A personalised line is final also in a shop without rules on withdrawal. @param {{ sku_id: string, personalised?: boolean }} line */
+const exceptionOf = line => (line.personalised ? 'CUSTOM_MADE' : withdrawal && variantOf(line)?.withdrawal_exception);
+
+/** Tells a personalised line from a plain one of the same SKU. @param {{ name: string, personalised?: boolean }} line */
+const nameOf = ({ name, personalised }) => (personalised ? t('{name} (personalised)', { name }) : name);
+
 /** The right to withdraw from digital content ends only with the buyer's consent. @param {{ sku_id: string }} line */
 function needsConsent(line) {
   const exception = withdrawal && variantOf(line)?.withdrawal_exception;
@@ -20,10 +26,7 @@ export function useReturnExceptions(lines) {
   const [confirmed, setConfirmed] = useState('');
   const [wasMissed, setMissed] = useState(false);
   const namesOf = (/** @type {string[]} */ ...kinds) =>
-    lines
-      .filter(line => withdrawal && kinds.includes(variantOf(line)?.withdrawal_exception ?? ''))
-      .map(line => line.name)
-      .join(comma());
+    [...new Set(lines.filter(line => kinds.includes(exceptionOf(line))).map(nameOf))].join(comma());
   const excepted = namesOf('CUSTOM_MADE', 'PERISHABLE', 'PERIODICAL', 'OTHER');
   const sealed = namesOf('SEALED');
   const digital = namesOf('DIGITAL_CONTENT');
@@ -34,7 +37,7 @@ export function useReturnExceptions(lines) {
   ];
   const text = sentences.filter(Boolean).join(' ');
 
-  const toConfirm = () => lines.filter(needsConsent).map(line => line.sku_id);
+  const toConfirm = () => [...new Set(lines.filter(needsConsent).map(line => line.sku_id))];
   const hasBox = toConfirm().length > 0;
   const isTicked = confirmed === toConfirm().join();
   const confirm = async () => {

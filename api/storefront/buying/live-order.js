@@ -63,13 +63,14 @@ async function read(known, getOrder = get) {
   };
   const isBinding = ['CONFIRMED', 'ON_HOLD', 'DEPOSIT_PAID', 'AWAITING_BALANCE'].includes(order.status);
   const mayBeWithdrawn = (isBinding && shopRules.consumer.withdrawal) || new URLSearchParams(location.search).has('withdrawal');
+  const mayBeFinal = isBinding && order.lines.some((/** @type {any} */ line) => line.fields);
   const [refunds, parcels, cases, returnable, isAlone] = await Promise.all([
     mayHaveRefunds ? ofOrder('/refunds') : [],
     order.shipments ? ofOrder('/shipments') : [],
     order.aftersales && !paysOnly() ? ofOrder('/aftersales').then(all => Promise.all(all.map(withDebt))) : [],
     known?.returnable && known.version === order.version
       ? known.returnable
-      : (mayHaveCase(order) || mayBeWithdrawn) &&
+      : (mayHaveCase(order) || mayBeWithdrawn || mayBeFinal) &&
         !paysOnly() &&
         getLocal(`${path}/returnable`, token, Math.max(index, order.log_index)).catch(withoutReturns),
     !order.adds_to || travelsAlone(order),

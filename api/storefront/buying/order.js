@@ -103,8 +103,9 @@ function Order({ first, bank, transfers, cash, methods, regions, country, destin
   const shipment = [order.shipping_method?.name, carrier].filter(Boolean).join(' · ');
   const { returnable, replaces } = order;
   const isUnshipped = order.fulfilment_status === 'UNFULFILLED';
-  const needsStaff = returnable?.withdrawal?.staff_line_ids.some(
-    (/** @type {number} */ id) => returnable.lines[id - 1].unshipped > 0,
+  const needsStaff = returnable?.lines?.some(
+    (/** @type {any} */ line) =>
+      line.unshipped > 0 && (line.personalised || returnable.withdrawal?.staff_line_ids.includes(line.line_id)),
   );
   const isBinding = needsStaff && !['CREATED', 'PAYING'].includes(order.status);
   const isOnlyCancelled = isUnshipped && !isBinding && unitsOf(order.lines) === 1;
