@@ -101,6 +101,12 @@ export function rejection({ code, detail, details = {} }) {
     return details.grand_total
       ? t('The total is now {amount}. Check it and try again.', { amount: money(details.grand_total) })
       : t('Shipping or tax differ there. Keep the price, use “Edit order” before payment, or place a new order.');
+  if (code === 'FIELD_INVALID' && details.reason === 'UNPAID')
+    return t('This costs {amount} more. Waive it, or order the item again with these values.', {
+      amount: money(details.surcharge),
+    });
+  if (code === 'FIELD_INVALID' && details.reason === 'CHARGED')
+    return t('The price includes a surcharge for this value. Edit the order, or refund the item.');
   if (code === 'LIMIT_EXCEEDED' && details.reason === 'WAIVED_TODAY')
     return t('This exceeds what you can take off in one day. Take off less, or ask an owner.');
   if (code === 'LIMIT_EXCEEDED' && details.reason === 'WAIVED')

@@ -68,6 +68,7 @@ export function wholeShipment({ history, shipments }) {
 export const ORDER_EVENTS = `created confirmed deposit_paid balance_due paid payment_received held released shipped delivered
   completed closed refunding cancelled edited address_changed noted tagged paying late_paid attempts_changed
   partially_refunded refunded refunds_changed partially_shipped parcel_delivered aftersales_changed reallocated reduced
-  postponed deposit_kept reversals_changed payment_in_transit revival_ended reconfirmed extended tax_corrected`
+  postponed deposit_kept reversals_changed payment_in_transit revival_ended reconfirmed extended tax_corrected
+  fields_changed`
   .split(/\s+/)
   .map(name => `order.order.${name}`);

@@ -17,7 +17,7 @@ test('a buyer orders one product with two engravings, and staff change both line
   const key = `engraving_${run}`;
   const surcharge = { CNY: '500 + 50 * (value|length)' };
   for (const field of [
-    { on: 'line', key, type: 'text', max: 8, label: 'Engraving', surcharge },
+    { on: 'line', key, type: 'text', max: 8, label: 'Engraving', surcharge, personalises: true },
     { on: 'order', key: `floor_${run}`, type: 'integer', label: 'Floor', required: true },
   ])
     created.push(await api('POST', '/fields', { ...field, access: 'BUYER', condition: `line.sku_id == '${knife.sku}'` }));
@@ -46,6 +46,7 @@ test('a buyer orders one product with two engravings, and staff change both line
   await see('¥107.00 each');
 
   await checkOut();
+  await see(/No return without a reason: .* \(personalised\)\./);
   await page.getByLabel('Bank transfer').check();
   await press('Place order');
   await see('Please fill this in');
@@ -62,6 +63,10 @@ test('a buyer orders one product with two engravings, and staff change both line
     .first()
     .click();
   await fill('Engraving', 'Adaline');
+  await dialog().getByRole('button', { name: 'Save' }).click();
+  await dialog().getByText('This costs ¥2.00 more').waitFor();
+  expectFailures(/409/);
+  await dialog().getByLabel('Waive a higher surcharge').check();
   await dialog().getByRole('button', { name: 'Save' }).click();
   await see('Engraving: Adaline');
 

@@ -521,6 +521,7 @@ export const otherFields = () => ({
   support_daily_limit_minor: t('Daily limit for support'),
   support_limit_minor: t('Support may approve up to'),
   surcharge: t('Surcharge'),
+  personalises: t('Personalises the item'),
   surplus: t('Surplus payment'),
   tags: t('Tags'),
   tax: t('Tax'),

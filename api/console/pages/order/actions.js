@@ -17,8 +17,10 @@ import { useIsOwnReceipt } from '../../components/approval.js';
 import { paymentMethods, useSetting } from '../../components/choices.js';
 import { Amount, Check, Select, Text } from '../../components/fields.js';
 import { Dialog } from '../../components/overlay.js';
+import { useOwnFields } from '../../components/own-fields.js';
 import { Banner } from '../../components/state.js';
 import { NewCaseDialog } from './new-case.js';
+import { CorrectionDialog } from './own-fields.js';
 import { hasPayLink, OrderLink, PayLink } from './pay-link.js';
 import { amountDue } from './payment.js';
 import { RefundDialog, restOf } from './refund.js';
@@ -288,6 +290,13 @@ function actions(order, onShipped, needsNoParcel, methods) {
       `,
     },
     {
+      path: 'fields',
+      when: true,
+      icon: 'tag',
+      label: t('Own fields of an item'),
+      dialog: onClose => html`<${CorrectionDialog} order=${order} line_id=${1} onClose=${onClose} />`,
+    },
+    {
       path: 'annotation',
       when: true,
       icon: 'database',
@@ -352,6 +361,7 @@ export function Actions({ order, needsNoParcel }) {
   const checkout = useResource(isUnpaid(order) && may('settings:read') && '/config/checkout').data;
   const methods = checkout?.payment_methods ?? ['bank_transfer', 'cash_on_delivery'];
   const hasWithdrawal = !!useSetting('/config/consumer-rules')?.withdrawal;
+  const hasLineFields = useOwnFields('line').length > 0;
   const isDone = shipped && !isToShip(order);
   return html`
     ${hasMoneyToRefund(order) && !hasOpenCase(order) && may('refunds:write') && html`
@@ -364,6 +374,7 @@ export function Actions({ order, needsNoParcel }) {
       of=${actions(order, () => setShipped(true), needsNoParcel, methods)
         .filter(one => !(isOwnReceipt && one.path === 'confirm-refund'))
         .filter(one => hasWithdrawal || one.path !== 'revoke')
+        .filter(one => hasLineFields || one.path !== 'fields')
         .map(one => ({ ...one, main: one.main && !isDone }))}
       path=${`/orders/${order.order_no}`}
       needs="orders:write"

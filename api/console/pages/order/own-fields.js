@@ -8,6 +8,7 @@ import { html, useState } from '../../lib/ui.js';
 import { Tool } from '../../components/basic.js';
 import { useQuote } from '../../components/bill.js';
 import { FormDialog } from '../../components/dialog-form.js';
+import { Check, Select } from '../../components/fields.js';
 import { Entries } from '../../components/item-line.js';
 import { valueIn } from '../../components/own-field.js';
 import { FieldValues, useOwnFields } from '../../components/own-fields.js';
@@ -37,48 +38,84 @@ export function useItemFields(field, items) {
   return (/** @type {number} */ at) => fields.length > 0 && html`<${ItemFields} ...${{ fields, field, at }} sku_id=${items[at].sku_id} />`;
 }
 
-/** @param {{ order: Order, line_id?: number, fields: OwnField[], name: string }} props */
-function Correction({ order, line_id, fields, name }) {
-  const [before, setBefore] = useState(/** @type {object | null} */ (null));
-  if (!may('orders:write') || !fields.length) return null;
+/** Without `line_id`, it changes the values of the order itself. @param {{ order: Order, line_id?: number, onClose: () => void }} props */
+export function CorrectionDialog({ order: latest, line_id: first, onClose }) {
+  const [order] = useState(latest);
+  const [line_id, setLine] = useState(first);
+  const line = line_id ? order.lines[line_id - 1] : null;
+  const before = (line ?? order).fields ?? {};
+  const lines = order.lines.flatMap((one, at) => (one.gift ? [] : [[String(at + 1), nameWithValues(one)]]));
 
-  const title = t('Edit {name}', { name });
-  const open = () => setBefore((line_id ? order.lines[line_id - 1] : order).fields ?? {});
+  /** @type {{ quote?: any }} */
+  const { quote } = useQuote('/quotes/line', !!line && { sku_id: line.sku_id });
+  const isOffered = (/** @type {OwnField} */ { key, condition }) =>
+    !line || !condition || Object.hasOwn(before, key) || quote?.asked_fields.includes(key);
+  const fields = useOwnFields(line ? 'line' : 'order').filter(isOffered);
+
   // An unchanged value may no longer be valid.
   const isChanged = (/** @type {[string, unknown]} */ [key, value]) =>
     JSON.stringify(value) !== JSON.stringify(valueIn(before, key));
   const write = (/** @type {{ fields: object }} */ values) =>
     send('POST', `/orders/${order.order_no}/fields`, {
+      ...values,
       line_id,
       fields: Object.fromEntries(Object.entries(values.fields).filter(isChanged)),
     });
+  /** @param {Binder} field @param {number} id */
+  const choose = (field, id) => {
+    setLine(id);
+    field('fields', '').onInput(order.lines[id - 1].fields ?? {});
+  };
+
   return html`
-    <${Tool} kind="quiet" icon="pencil" label=${title} onClick=${open} />
-    ${before && html`
-      <${FormDialog}
-        title=${title}
-        note=${t('The price of the order stays the same.')}
-        initial=${{ fields: before }}
-        write=${write}
-        onClose=${() => setBefore(null)}>
-        ${(/** @type {Binder} */ field) => html`<${FieldValues} fields=${fields} field=${field} />`}
-      <//>
-    `}
+    <${FormDialog}
+      title=${t('Own fields')}
+      note=${t('The price of the order stays the same.')}
+      initial=${{ fields: before }}
+      write=${write}
+      onClose=${onClose}>
+      ${(/** @type {Binder} */ field) => html`
+        ${line && html`
+          <${Select}
+            label=${t('Item of an order')}
+            options=${lines}
+            value=${String(line_id)}
+            onInput=${(/** @type {string} */ id) => choose(field, Number(id))}
+          />
+        `}
+        <${FieldValues} key=${line_id} fields=${fields} field=${field} />
+        ${fields.some(one => one.personalises && !Object.hasOwn(before, one.key)) && html`
+          <p class="small dim">
+            ${t('Personalising an unshipped item ends its right of withdrawal. Agree this with the buyer first.')}
+          </p>
+        `}
+        ${quote && !fields.length && html`<p class="dim">${t('This item has no own fields.')}</p>`}
+        ${line && html`<${Check} ...${field('waive_surcharge', t('Waive a higher surcharge'))} />`}
+      `}
+    <//>
   `;
 }
 
-/** Lists the lines that have values, or that could have some whatever their product. @param {{ order: Order }} props */
+/** @param {{ order: Order, line_id?: number, name: string }} props */
+function Correction({ order, line_id, name }) {
+  const [isOpen, setOpen] = useState(false);
+  if (!may('orders:write')) return null;
+
+  return html`
+    <${Tool} kind="quiet" icon="pencil" label=${t('Edit {name}', { name })} onClick=${() => setOpen(true)} />
+    ${isOpen && html`<${CorrectionDialog} order=${order} line_id=${line_id} onClose=${() => setOpen(false)} />`}
+  `;
+}
+
+/** Lists the lines that have values. The menu of the order leads to the others. @param {{ order: Order }} props */
 export function OrderFields({ order }) {
   const ofOrder = useOwnFields('order');
   const ofLines = useOwnFields('line');
-  const isForAll = ofLines.some(one => !one.condition || one.access !== 'BUYER');
-  const listed = order.lines.flatMap((line, at) =>
-    ofLines.length && !line.gift && (line.fields || isForAll) ? [{ line, line_id: at + 1 }] : [],
-  );
+  const listed = order.lines.flatMap((line, at) => (ofLines.length && line.fields ? [{ line, line_id: at + 1 }] : []));
   if (!ofOrder.length && !order.fields && !listed.length) return null;
 
   return html`
-    <${Card} title=${t('Own fields')} end=${html`<${Correction} order=${order} fields=${ofOrder} name=${t('Own fields')} />`}>
+    <${Card} title=${t('Own fields')} end=${ofOrder.length > 0 && html`<${Correction} order=${order} name=${t('Own fields')} />`}>
       <div class="stack" data-gap="s">
         <div class="two-lines">
           <${Entries} of=${order.field_entries} />
@@ -89,7 +126,7 @@ export function OrderFields({ order }) {
               <small class="entered dim">${nameWithValues(line)}</small>
             </span>
             <div class="end">
-              <${Correction} order=${order} line_id=${line_id} fields=${ofLines} name=${line.name} />
+              <${Correction} order=${order} line_id=${line_id} name=${line.name} />
             </div>
           </div>
         `)}

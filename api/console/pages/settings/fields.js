@@ -110,6 +110,7 @@ function requestOf({ on, label, help, position, archived, translations, ...form 
     ...{ on, type, access, label, position, archived },
     help: help || null,
     required: access === 'BUYER' && !!form.required,
+    personalises: on === 'line' && access === 'BUYER' && !!form.personalises,
     min: only(hasLimits, form.min),
     max: only(hasLimits, form.max),
     multiline: only(type === 'text', !!form.multiline),
@@ -186,6 +187,14 @@ function Definition({ field, form, keys }) {
     ${isText && html`<${Check} ...${field('multiline', t('Allow several lines'))} />`}
     <${Select} ...${field('access', t('Who sees it'))} value=${access} options=${possible('access', accesses())} />
     ${access === 'BUYER' && html`<${Check} ...${field('required', t('Buyers must fill it in'))} />`}
+    ${access === 'BUYER' && form.on === 'line' && html`
+      <${Check}
+        ...${field('personalises', t('Personalises the item'))}
+        help=${t(
+          'As an engraving does, but not a greeting card. Buyers cannot cancel it after paying, or return it without a reason.',
+        )}
+      />
+    `}
     ${condition !== undefined && html`
       <${ConditionEditor} place=${surcharge ? 'LINE_FIELD' : 'ORDER_FIELD'} ...${field('condition', t('Ask only if'))} />
     `}
