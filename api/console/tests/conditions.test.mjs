@@ -53,7 +53,7 @@ test('a merchant clicks a minimum order for one country together, and a buyer re
 });
 
 test('a guest is invited to sign in for the discount on a first order', async running => {
-  const offer = { code: `FIRST-${run}`, type: 'PERCENT', off_bps: 1000, condition: 'customer.is_new' };
+  const offer = { code: `FIRST-${run.toUpperCase()}`, type: 'PERCENT', off_bps: 1000, condition: 'customer.is_new' };
   const { id } = await api('POST', '/promotions', offer);
   running.after(() => api('DELETE', `/promotions/${id}`, undefined, { 'if-match': '*' }));
 
