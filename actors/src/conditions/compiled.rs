@@ -40,7 +40,7 @@ pub struct ShopConditions {
     /// Whether a rule or a shipping method reads it. A buyer gains no promotion by giving none.
     pub(crate) needs_address: bool,
     pub(crate) needs_postcode: bool,
-    /// The regions that conditions name. In their countries, a visitor must give one.
+    /// The regions that rules and shipping methods name. In their countries, a visitor must give one.
     pub regions: Vec<String>,
 }
 
@@ -70,6 +70,9 @@ impl ShopConditions {
         all.needs_address = all.reads_address;
         all.needs_postcode = all.active.values().any(|one| one.names(VariableSource::Postcode));
         all.needs_history = all.active.values().any(|one| one.names(VariableSource::IsNew));
+        let named = all.active.values().flat_map(|one| &one.variables);
+        all.regions =
+            named.filter(|one| one.source == VariableSource::Region).flat_map(|one| &one.places).cloned().collect();
 
         let of_prices =
             set.promotions.values().filter(|one| one.status == RuleStatus::Active).map(|one| &one.condition);
@@ -97,9 +100,6 @@ impl ShopConditions {
         let condition = self.get(source);
         self.reads_address |= condition.reads(&[VariableGroup::Address, VariableGroup::Street]);
         self.reads_postcode |= condition.reads(&[VariableGroup::Address]);
-        let regional = condition.variables.iter().filter(|one| one.source == VariableSource::Region);
-        self.regions.extend(regional.flat_map(|one| &one.places).cloned());
-
         self.active.insert(source.to_owned(), Arc::clone(&condition));
         condition
     }

@@ -3,7 +3,7 @@
 use agora_domain::{
     SkuId,
     catalogue::Category,
-    country::iso_code,
+    country::{Country, iso_code},
     document::DocumentId,
     fields::FieldValue,
     id::PrefixedId,
@@ -245,6 +245,9 @@ impl<'a> ExpressionChecker<'a> {
             _ if !is_whole || text.is_empty() => {}
             VariableSource::Country if is_country(&code) => *text = iso_code(&code).to_owned(),
             VariableSource::Country => wanted("a code such as 'GB'")?,
+            VariableSource::Region if country_of_region(&code).is_some_and(|of| !has_region_list(of)) => {
+                return self.fault(constant.at, "buyers choose no region in this country: use address.postal_code");
+            }
             VariableSource::Region if country_of_region(&code).is_some() => *text = canonical_place(&code).to_owned(),
             VariableSource::Region => wanted("a code such as 'US-NY'")?,
             VariableSource::Sku if SkuId::parse_prefixed(text).is_err() => wanted("the id of a SKU")?,
@@ -314,6 +317,11 @@ impl<'a> ExpressionChecker<'a> {
         let position = self.source.char_indices().take_while(|(offset, _)| *offset < at as usize).count() + 1;
         Err(ExpressionFault { position, reason: reason.into() })
     }
+}
+
+/// Whether the checkout offers the regions of a country. Otherwise buyers would have to know their codes.
+fn has_region_list(country: &str) -> bool {
+    Country::of(country).is_some_and(|of| !of.regions.is_empty())
 }
 
 /// Returns a name such as `address.country`, and its offset.

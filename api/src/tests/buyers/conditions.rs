@@ -138,7 +138,9 @@ async fn a_region_cannot_be_omitted_or_disguised() {
         ada.check_out(body).await.problem(409, "CHECKOUT_RULE");
     }
 
-    let order = ada.check_out(merge([mock(), to("FR")])).await.expect(201);
+    // A promotion requires no region.
+    offer(&bench, "address.region == 'AU-WA'").await;
+    let order = ada.check_out(merge([mock(), to("AU")])).await.expect(201);
     check_invalid(&ada.send(step(&order, "address", to("ES"))).await, "/address/region");
 }
 
