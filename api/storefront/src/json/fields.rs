@@ -95,7 +95,7 @@ pub fn check_filters(query: &Query<'_>, all: &OwnFields) -> ApiResult<()> {
         let field = all.filters().find(|field| field.key == key);
         field.is_some_and(|field| field.kind.has_choices() || NumberRange::parse(value).is_some())
     };
-    let must_be = "about no own fields but public choices, and public integers with a range such as 5..9";
+    let must_be = "a choice, a whole number or a range such as 5..9, of a public field of that type";
     let read = query.read_given("filter", must_be, |given| {
         let mut named = given.split('|').filter_map(|filter| filter.trim().strip_prefix(FIELD_PREFIX)?.split_once(':'));
         named.all(|(key, value)| is_valid(key, value)).then_some(())
