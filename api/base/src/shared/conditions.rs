@@ -6,6 +6,7 @@ use agora_actors::conditions::{
 use agora_domain::{
     check::Check,
     fields::{FieldOwner, OwnField},
+    money::AMOUNT_MINOR_MAX,
     pricing::{CONDITION_CHARS_MAX, RuleStatus},
 };
 
@@ -62,6 +63,10 @@ pub fn check_field(reader: &mut RuleReader<'_>, field: &OwnField) -> ApiResult<(
     for (currency, source) in &field.surcharge {
         let at = format!("{}/surcharge{}", reader.root, pointer_step(currency));
         read_expression(reader.check, &at, source, ConditionPlace::Surcharge, &variables);
+
+        if source.trim().parse::<i64>().is_ok_and(|minor| !(0..=AMOUNT_MINOR_MAX).contains(&minor)) {
+            reader.check.wrong(at.as_str(), "INVALID", format_args!("must be from 0 to {AMOUNT_MINOR_MAX}"));
+        }
     }
     Ok(())
 }

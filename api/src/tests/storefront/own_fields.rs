@@ -112,6 +112,7 @@ async fn a_definition_that_cannot_work_is_rejected() {
         ("order a text STAFF", json!({"required": true}), "/required INVALID"),
         ("order a text BUYER", json!({"surcharge": {"CNY": "1"}}), "/surcharge INVALID"),
         ("line a text BUYER", json!({"surcharge": {"yuan": "1"}}), "/surcharge INVALID"),
+        ("line a text BUYER", json!({"surcharge": {"CNY": "-500"}}), "/surcharge/CNY INVALID"),
         ("product a text BUYER", json!({}), "/access INVALID"),
         ("product a choice STAFF", json!({}), "/choices INVALID"),
         ("product a choice STAFF", json!({"choices": ["Oak", "oak"]}), "/choices/1 DUPLICATE"),
