@@ -46,7 +46,9 @@ pub(super) async fn correct_values(
         return Ok(decided);
     }
     if !waives_surcharge {
-        let detail = format!("these values cost {unpaid} more: edit the order, or send waive_surcharge");
+        let is_unpaid = step.before.status().awaits_payment();
+        let advice = if is_unpaid { "edit the order" } else { "replace the line by a new order" };
+        let detail = format!("these values cost {unpaid} more: {advice}, or send waive_surcharge");
         let details = json!({"reason": "UNPAID", "surcharge": money_object::value(unpaid)});
         return Err(refuse(checkout, CodedRefusal::new(RefusalCode::FieldInvalid, detail, &details)));
     }
