@@ -4,7 +4,8 @@
 use agora_domain::{
     Money, OrderCommand,
     aftersales::{
-        AftersaleRequest, CaseCommand, CaseLine, CaseStatus, CaseStep, CaseType, NewCase, RefundTerms, SYSTEM,
+        AftersaleRequest, CaseCommand, CaseLine, CaseStatus, CaseStep, CaseType, Disposition, Findings, NewCase,
+        RefundTerms, SYSTEM,
     },
     document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentOperation, DocumentRequest, RefusalCode},
     fulfilment::NewShipment,
@@ -141,6 +142,18 @@ async fn open(checkout: &Checkout<'_>, request: &NewCase, by: &str, may_approve:
     Ok(decided)
 }
 
+/// Personalised units go on sale as plain ones only if the inspection names their line.
+fn check_not_resold(change: &CaseChange<'_>, findings: &Findings) -> FlowResult<()> {
+    let personalised =
+        change.case.lines.iter().map(|line| line.line_id).find(|id| change.orders[0].is_personalised(*id));
+    let (Findings::All(Disposition::Good), Some(line_id)) = (findings, personalised) else { return Ok(()) };
+
+    let detail =
+        format!("line {line_id} is personalised: send lines, and count it as damaged unless it can be sold again");
+    let details = json!({"reason": "PERSONALISED", "line_id": line_id});
+    Err(refuse(change.checkout, CodedRefusal::new(RefusalCode::FieldInvalid, detail, &details)))
+}
+
 /// A claim is about a defect, for which a product's exception from returns does not matter.
 fn takes_back_excepted_goods(change: &CaseChange<'_>) -> FlowResult<bool> {
     if change.case.kind == CaseType::Claim {
@@ -178,6 +191,7 @@ impl CaseChange<'_> {
             }
             CaseStep::Receive => self.enter(CaseStatus::Received, note),
             CaseStep::Inspect { findings, location } => {
+                check_not_resold(self, &findings)?;
                 let rules = checkout.applied_rules()?;
                 let earlier = ReadView::of(checkout.rows.as_ref())?.restocked_by_cases(&self.orders[0])?;
                 let inspected = self.case.inspect(&findings, location, &self.orders[0], &earlier, &rules.policies);

@@ -19,7 +19,7 @@ import { flagBanner } from './words.js';
 /** @param {Case} one @param {Order} [order] @returns {import('./steps.js').Step} */
 export const receiveAndRefund = (one, order) => ({
   path: 'receive',
-  when: one.type === 'RETURN_REFUND' && !!order && isRefundable(order),
+  when: one.type === 'RETURN_REFUND' && !!order && isRefundable(order) && !one.personalised_line_ids,
   needs: 'aftersales:write',
   main: true,
   icon: 'undo-2',

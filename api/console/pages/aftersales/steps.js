@@ -167,11 +167,17 @@ const handling = (one, mayShip) => [
     done: t('Inspected'),
     note: [
       t('Units that are neither damaged nor missing go back on sale.'),
+      one.personalised_line_ids ? t('Personalised items are entered as damaged, so that they are not sold again.') : '',
       one.type === 'RETURN_REFUND' && !valueOf(one).amount && !isFromBuyer(one)
         ? t('If this is an unpaid parcel that was not delivered, its items are no longer charged.')
         : '',
     ].join(' '),
-    initial: { lines: one.lines.map(({ line_id, quantity }) => ({ line_id, good: quantity, damaged: 0, lost: 0 })) },
+    initial: {
+      lines: one.lines.map(({ line_id, quantity }) => {
+        const damaged = one.personalised_line_ids?.includes(line_id) ? quantity : 0;
+        return { line_id, good: quantity - damaged, damaged, lost: 0 };
+      }),
+    },
     form: field => html`
       ${one.lines.map((line, at) => html`
         <${Inspection} line=${line} ...${field(`lines/${at}`, line.name)} />

@@ -133,6 +133,7 @@ export function RefundDialog({ order, onClose }) {
 function Scope({ order, rest, draft: { values, field, set } }) {
   const lines = rest.lines.filter(line => line.quantity);
   const hasShipping = rest.shipping.amount.amount > 0;
+  const hasValues = order.lines.some((line, at) => line.fields && values.units[at + 1]);
   const selectAll = () =>
     set({ by: 'items', units: Object.fromEntries(lines.map(line => [line.line_id, line.quantity])), shipping: hasShipping });
   return html`
@@ -167,7 +168,12 @@ function Scope({ order, rest, draft: { values, field, set } }) {
       ${hasShipping && html`
         <${Check} ...${field('shipping', t('Refund shipping ({amount})', { amount: money(rest.shipping.amount) }))} />
       `}
-      ${order.fulfilment_status !== 'UNFULFILLED' && html`<${Check} ...${field('restock', t('Put the items back in stock'))} />`}
+      ${order.fulfilment_status !== 'UNFULFILLED' && html`
+        <${Check}
+          ...${field('restock', t('Put the items back in stock'))}
+          help=${hasValues ? t('Personalised items would be sold again as plain ones.') : undefined}
+        />
+      `}
     `}
   `;
 }

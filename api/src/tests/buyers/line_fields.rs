@@ -325,6 +325,25 @@ async fn a_replacement_has_the_values_and_costs_only_the_difference_of_the_goods
     assert_eq!(prices(&replacement), json!([1_000]));
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_returned_engraving_does_not_become_plain_stock_unnoticed() {
+    let shop = Cutler::open().await;
+    let order = shop.shipped(&[("", 1), ("Ada", 1)]).await;
+    let lines = json!([{"line_id": 1, "quantity": 1}, {"line_id": 2, "quantity": 1}]);
+    let case = json!({"order_no": order, "type": "RETURN_REFUND", "reason": "Blunt", "lines": lines});
+    let case = format!("aftersales/{}", text(&shop.post("aftersales", case).await.expect(201)["id"]));
+    assert_eq!(shop.get(&case).await.expect(200)["personalised_line_ids"], json!([2]));
+    for step in ["approve", "receive"] {
+        shop.post(&format!("{case}/{step}"), json!({})).await.expect(200);
+    }
+
+    let inspect = format!("{case}/inspect");
+    shop.post(&inspect, json!({"disposition": "GOOD"})).await.problem(409, "FIELD_INVALID");
+    let counted = json!({"lines": [{"line_id": 1, "good": 1}, {"line_id": 2, "damaged": 1}]});
+    shop.post(&inspect, counted).await.expect(200);
+    assert_eq!(shop.bench.stock(&shop.knife).await.2, 9);
+}
+
 /// scandipwa #5582 and litecommerce #4: staff and invoices did not show the options.
 #[tokio::test(flavor = "multi_thread")]
 async fn papers_files_and_events_have_the_values() {
@@ -433,6 +452,7 @@ async fn a_correction_waives_a_surcharge_only_on_request_and_within_the_limits()
     };
     let unpaid = correct(2, "engraving", "Ada", false).await.problem(409, "FIELD_INVALID");
     assert_eq!(unpaid["details"], json!({"reason": "UNPAID", "surcharge": money(1_300)}));
+    assert!(text(&unpaid["detail"]).contains("a new order"), "{unpaid}");
     for (line, name, value, waives, reason) in [
         (1, "engraving", "Ada", false, None),
         (1, "engraving", "Grete", false, None),

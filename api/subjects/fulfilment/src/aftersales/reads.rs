@@ -123,14 +123,18 @@ fn show(call: &Call, view: &ReadView, mut case: Aftersale, document: &Document) 
         paid_out = view.paid_out_commission(document.id, &case, &orders, call.api.shop.rules()?.pricing.set())?;
     }
 
-    let order_id = case.order_id;
+    let order = view.order(case.order_id)?;
+    let is_personalised = |id: &u32| order.as_ref().is_some_and(|order| order.is_personalised(*id));
+    let personalised_line_ids = Vec::from_iter(case.lines.iter().map(|line| line.line_id).filter(is_personalised));
+
     let expected_by = case.expected_by(&view.aftersale_settings()?);
     let mut shown = CaseView::new(call, view, &approval_rules(call, view)?, case, document, document.index)?;
     shown.expected_by = expected_by;
+    shown.personalised_line_ids = personalised_line_ids;
     shown.commission_paid_out = paid_out.map(|commission| commission.amount.into());
     shown.commission_unrecoverable = paid_out.map(|commission| commission.unrecoverable.into());
     if call.may(Permission::CustomersRead) {
-        shown.customer_name = view.order(order_id)?.map_or(Ok(None), |order| view.listed_buyer_name(&order))?;
+        shown.customer_name = order.map_or(Ok(None), |order| view.listed_buyer_name(&order))?;
     }
     Ok(shown)
 }

@@ -46,6 +46,9 @@ pub struct CaseView {
     /// The part of `commission_paid_out` that is not set off, so that agents will owe it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub commission_unrecoverable: Option<MoneyView>,
+    /// The lines that were made for the buyer. The order has their values. Only in reads, and absent without any.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub personalised_line_ids: Vec<u32>,
     /// The links to the photos, with their tokens.
     evidence_urls: Vec<String>,
     /// The order that the approval of an exchange has placed.
@@ -86,6 +89,7 @@ impl CaseView {
             short_no: call.api.shop.short_no(case.order_id),
             customer_name: None,
             expected_by: None,
+            personalised_line_ids: Vec::new(),
             commission_paid_out: None,
             commission_unrecoverable: None,
             replacement_order_no: case.replacement_order_id.map(OrderId::number),
