@@ -80,7 +80,7 @@ providers=$!
 echo "installing the tools"
 mkdir "$work/api"
 cp -r "$here" "$here/../src" "$here/../base" "$here/../subjects" "$here/../files" "$here/../storefront" "$here/../reference" "$here/../record" \
-    "$here/../texts" "$here/../papers" "$here/../docs" "$here/../sdk" "$here/../examples" "$work/api/"
+    "$here/../texts" "$here/../language" "$here/../papers" "$here/../docs" "$here/../sdk" "$here/../examples" "$work/api/"
 ln -s "$here/../../actors" "$here/../../node" "$work/"
 cd "$work/api/console"
 npm ci --silent --no-audit --no-fund --ignore-scripts
