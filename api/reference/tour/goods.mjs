@@ -32,12 +32,12 @@ export async function catalogue(tour, picture) {
   await tour.call('deleteManufacturer');
   await tour.create('createField', 'own_field_id', {
     on: 'product',
-    key: 'altitude_m',
+    key: 'brewing_seconds',
     type: 'integer',
-    label: 'Altitude',
+    label: 'Brewing time',
     access: 'PUBLIC',
   });
-  await tour.call('changeField', { label: 'Altitude in metres', min: 0 });
+  await tour.call('changeField', { label: 'Brewing time in seconds', min: 0 });
   await tour.call('getField');
   await tour.create('createCategory', 'category_id', { name: 'Spring harvest' });
   await tour.call('changeCategory', { name: 'Spring teas' });
