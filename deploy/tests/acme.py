@@ -3,7 +3,8 @@
 
     deploy/tests/acme.py target/debug/agora [FIRST_PORT]
 
-Needs Debian's packages pebble and curl, and ten free ports. The authority and its DNS server are on the loopback address.
+Needs Debian's packages pebble and curl, and ten free ports.
+The authority and its DNS server are on the loopback address.
 """
 
 import http.client
