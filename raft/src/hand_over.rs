@@ -71,6 +71,9 @@ async fn try_hand_over(core: &Arc<Core>, to: Option<u64>, term: u64) -> Result<(
     while Instant::now() < deadline {
         let metrics = metrics(&core.raft);
         if metrics.current_term > term && metrics.current_leader.is_some() {
+            if metrics.current_leader == Some(metrics.id) {
+                return Err(format!("leadership was handed to node {successor}, but this node was elected again"));
+            }
             return Ok(());
         }
         if metrics.running_state.is_err() {
