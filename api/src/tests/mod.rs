@@ -148,6 +148,9 @@ use crate::{
     resources::{document, endpoints, router, without_jobs},
 };
 
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 /// Building it takes longer than most tests.
 static OPENAPI: LazyLock<Value> = LazyLock::new(document);
 static ENDPOINTS: LazyLock<Vec<Endpoint>> = LazyLock::new(endpoints);
