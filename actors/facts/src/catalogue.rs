@@ -78,7 +78,7 @@ pub fn write_products(rows: &ReadView, out: &mut (dyn Write + Send)) -> Result<u
                     let stored = owner.map_or(Ok(None), |id| rows.content::<Product>(id.uid())).map_err(unreadable)?;
                     product = owner.zip(stored).map(|(id, stored)| PublishedProduct {
                         id,
-                        first_category: stored.category_ids.first().copied(),
+                        first_category: stored.all_categories().first().copied(),
                         title: stored.title,
                     });
                 }

@@ -46,7 +46,7 @@ pub struct ShopConditions {
     pub regions: Vec<String>,
 }
 
-fn parse_stored(source: &str, place: ConditionPlace, variables: &[ConditionVariable]) -> Expression {
+pub(super) fn parse_stored(source: &str, place: ConditionPlace, variables: &[ConditionVariable]) -> Expression {
     let failing = |_| Expression { source: source.into(), root: None, variables: Vec::new(), has_failed: false.into() };
     Expression::parse(source, place, variables).unwrap_or_else(failing)
 }

@@ -7,6 +7,7 @@
 //! Reading order: `variables`, `expression`, `parser`, `compiled`. `quote/judge.rs` gives the variables
 //! their values, and `quote/verdicts.rs` has the consequences.
 
+mod categories;
 mod compiled;
 mod expression;
 mod goods;
@@ -17,6 +18,7 @@ mod tests;
 mod variables;
 
 pub use self::{
+    categories::{CategoryConditions, VariantPrices},
     compiled::ShopConditions,
     expression::Expression,
     goods::GoodsFacts,

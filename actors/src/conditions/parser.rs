@@ -242,6 +242,7 @@ impl<'a> ExpressionChecker<'a> {
         match variable.source {
             VariableSource::Postcode => *text = code.replace([' ', '-'], ""),
             VariableSource::Currency | VariableSource::Level | VariableSource::Shipping => *text = code,
+            VariableSource::Title => *text = text.to_lowercase(),
             _ if !is_whole || text.is_empty() => {}
             VariableSource::Country if is_country(&code) => *text = iso_code(&code).to_owned(),
             VariableSource::Country => wanted("a code such as 'GB'")?,
@@ -250,6 +251,10 @@ impl<'a> ExpressionChecker<'a> {
             }
             VariableSource::Region if country_of_region(&code).is_some() => *text = canonical_place(&code).to_owned(),
             VariableSource::Region => wanted("a code such as 'US-NY'")?,
+            VariableSource::Properties => match text.split_once([':', '：']) {
+                Some((name, value)) => *text = format!("{}:{}", name.trim(), value.trim()).to_lowercase(),
+                None => wanted("a name and a value such as 'Colour:Red'")?,
+            },
             VariableSource::Sku if SkuId::parse_prefixed(text).is_err() => wanted("the id of a SKU")?,
             VariableSource::Categories if DocumentId::<Category>::parse_prefixed(text).is_err() => {
                 wanted("the id of a category")?

@@ -19,6 +19,7 @@ pub enum ConditionPlace {
     LineField,
     Surcharge,
     Automation,
+    Category,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
@@ -34,6 +35,8 @@ pub enum DatumType {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum VariableGroup {
     Goods,
+    /// Only categories read these facts of a product, so orders need not keep them in memory.
+    Catalogue,
     LineValues,
     Line,
     Cart,
@@ -48,9 +51,14 @@ pub enum VariableGroup {
 
 impl VariableGroup {
     pub fn places(self) -> &'static [ConditionPlace] {
-        use ConditionPlace::{Automation, CheckoutRule, LineField, OrderField, Promotion, ShippingMethod, Surcharge};
+        use ConditionPlace::{
+            Automation, Category, CheckoutRule, LineField, OrderField, Promotion, ShippingMethod, Surcharge,
+        };
         match self {
-            Self::Goods => &[CheckoutRule, ShippingMethod, Promotion, OrderField, LineField, Surcharge, Automation],
+            Self::Goods => {
+                &[CheckoutRule, ShippingMethod, Promotion, OrderField, LineField, Surcharge, Automation, Category]
+            }
+            Self::Catalogue => &[Category],
             Self::LineValues => &[CheckoutRule, ShippingMethod, Promotion, OrderField, Surcharge, Automation],
             Self::Line | Self::Cart | Self::Customer | Self::Address | Self::Time => {
                 &[CheckoutRule, ShippingMethod, Promotion, OrderField, Automation]
@@ -86,6 +94,11 @@ pub(crate) enum VariableSource {
     Price,
     ProductTags,
     Categories,
+    Title,
+    Properties,
+    Age,
+    OwnPrice,
+    IsReduced,
     Date,
     Weekday,
     Hour,
@@ -139,6 +152,11 @@ const BUILT_IN: &[(&str, VariableSource, DatumType, VariableGroup, &str)] = {
         ("line.price_minor", Of::Price, Integer, Line, "One unit before promotions."),
         ("line.product.tags", Of::ProductTags, List, Goods, "The tags of the product."),
         ("line.product.category_ids", Of::Categories, List, Goods, "Its categories, and all above them."),
+        ("line.product.title", Of::Title, Text, Catalogue, "The title that is not translated."),
+        ("line.product.age_days", Of::Age, Integer, Catalogue, "The days since the product was created, by UTC."),
+        ("line.variant.properties", Of::Properties, List, Catalogue, "Attributes and options, such as Colour:Red."),
+        ("line.variant.price_minor", Of::OwnPrice, Integer, Catalogue, "Its own price, or that of its running sale."),
+        ("line.variant.is_reduced", Of::IsReduced, Boolean, Catalogue, "Whether it has a sale, or a prior price."),
         ("now.date", Of::Date, Text, Time, "The day in the shop's time zone, such as 2027-01-31."),
         ("now.weekday", Of::Weekday, Integer, Time, "From 1 for Monday to 7 for Sunday."),
         ("now.hour", Of::Hour, Integer, Time, "From 0 to 23."),

@@ -1,18 +1,40 @@
-//! The removal of a category, which takes its translations with it.
+//! The categories that a changed product matches, and the removal of a category with its translations.
 
 use agora_domain::{
-    catalogue::Translation,
-    document::{DocumentBody, DocumentList, DocumentOperation, DocumentRequest},
+    SkuId, Uid,
+    catalogue::{Category, Product, RequestedSku, SkuOfVariant, Translation, VariantSale},
+    document::{DocumentBody, DocumentId, DocumentList, DocumentOperation, DocumentRequest},
 };
 
 use crate::{
     checkout::{Checkout, Decided, FlowResult},
+    conditions::{CategoryConditions, VariantPrices},
     document_lists::documents_in,
     flows::{
         document_grants::{again_if_refused, failed},
         documents,
     },
+    read::ReadView,
 };
+
+/// Holds no category: if a condition changes meanwhile, a job saves the product again.
+pub(super) fn matched(
+    checkout: &Checkout<'_>,
+    id: Uid,
+    product: &Product,
+    skus: &[SkuOfVariant],
+    sales: &[(SkuId, Option<VariantSale>)],
+) -> FlowResult<Vec<DocumentId<Category>>> {
+    let own = skus.iter().filter_map(|sku| match &sku.requested {
+        RequestedSku::Existing { price, .. } => price.map(|price| (sku.id, price)),
+        RequestedSku::New { price, .. } => Some((sku.id, *price)),
+    });
+    let prices = VariantPrices { own: own.collect(), sales };
+
+    let rows = ReadView::of(checkout.rows.as_ref())?;
+    let rules = checkout.applied_rules()?;
+    Ok(CategoryConditions::read(&rows, &rules, checkout.now_ms)?.matched(id, product, &prices)?)
+}
 
 pub(super) async fn remove(checkout: &Checkout<'_>, request: &DocumentRequest) -> FlowResult<Decided> {
     // A new translation names its category, so the rows have all of them after this.

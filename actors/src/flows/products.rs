@@ -33,6 +33,7 @@ use crate::{
     flows::{
         annotations::index_product,
         basket::sku_changes,
+        categories,
         document_grants::{failed, journal_applied, refused, use_document},
         documents::{json_of, pass_name, release_name, take_name, write, write_also},
         listing::set_listed,
@@ -104,6 +105,7 @@ pub(super) async fn change(
     fields.check_values(before.as_ref()).map_err(refuse)?;
     let (mut after, skus) = fields.apply(before.as_ref(), || SkuId(new_id()));
     let sales = changed_sales(checkout, &sales, &skus)?;
+    after.matched_category_ids = categories::matched(checkout, id, &after, &skus, &sales)?;
     let has_new_slug = after.slug.is_empty();
     if has_new_slug {
         after.slug = free_slug(checkout, &after.title, id)?;

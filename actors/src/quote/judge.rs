@@ -341,6 +341,7 @@ impl<'a> Judge<'a> {
             Of::Sku | Of::ProductTags | Of::Categories | Of::Field(_) => {
                 line.goods.get_or_init(|| self.read_goods(line.sku)).as_ref().ok_or(Doubt::Waiting)?.read(variable)
             }
+            Of::Title | Of::Properties | Of::Age | Of::OwnPrice | Of::IsReduced => return Err(Doubt::Failed),
 
             Of::Status => Datum::text(order?.status().as_str()),
             Of::IsPaid => Boolean(order?.is_paid()),

@@ -94,7 +94,7 @@ impl ReadView {
     pub(super) fn categories_as_of(&self, sku: SkuId, index: u64) -> Result<Vec<Uid>> {
         let product = self.product_of(sku)?.map_or(Ok(None), |id| self.known_as_of::<Product>(id.uid(), index))?;
         let mut all = Vec::new();
-        for category in product.into_iter().flat_map(|product| product.category_ids) {
+        for category in product.into_iter().flat_map(|product| product.all_categories()) {
             let mut next = Some(category.uid());
             while let Some(id) = next.filter(|id| !all.contains(id)) {
                 all.push(id);

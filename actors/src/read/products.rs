@@ -50,7 +50,7 @@ impl ReadView {
 
     /// Returns the categories of a product of this view, and all above them.
     pub(crate) fn categories_of(&self, id: Uid, product: &Product) -> Result<Vec<Uid>> {
-        kept(&self.kept.categories, id, || self.with_ancestors(&product.category_ids))
+        kept(&self.kept.categories, id, || self.with_ancestors(&product.all_categories()))
     }
 
     /// Returns whether visitors may order a SKU, if it is sellable. A removed variant is not listed.

@@ -114,6 +114,7 @@ impl ProductEntry {
     fn new(id: Uid, product: Product, index: u64) -> Self {
         let field_texts = field_texts(&product);
         let properties = properties_of(&product, &field_texts);
+        let category_ids = product.all_categories().iter().map(|category| category.uid()).collect();
         let lacks_manufacturer = ProductGap::Manufacturer.is_in(&product);
         let lacks_content = ProductGap::Content.is_in(&product);
         let variants = product.variants.into_iter().map(|variant| VariantEntry {
@@ -135,7 +136,7 @@ impl ProductEntry {
             slug: product.slug,
             external_id: product.external_id.map(String::into_boxed_str),
             status: product.status,
-            category_ids: product.category_ids.iter().map(|category| category.uid()).collect(),
+            category_ids,
             tags: fitted(product.tags),
             attributes: fitted(product.attributes.into_iter().collect()),
             options: fitted(product.options),
@@ -274,6 +275,8 @@ pub struct ListScope {
     pub fields: Vec<String>,
     /// Whether [`ProductMatches::properties`] and [`ProductMatches::previous`] are wanted.
     pub is_browsed: bool,
+    /// The most relevant products of a list without a text, in their order.
+    pub first: Vec<Uid>,
 }
 
 /// Selects products, also those that customers cannot see. All conditions must be met.
@@ -854,7 +857,12 @@ impl ProductTable {
                     || product.listing().price.is_some_and(|price| query.price_minor.contains(&price.minor)))
                 && categories.as_ref().is_none_or(|wanted| product.category_ids.iter().any(|id| wanted.contains(id)))
         };
-        let (scores, closeness) = self.closest(&query.text, matches);
+        let (mut scores, closeness) = self.closest(&query.text, matches);
+        for (points, id) in (1_u32..).zip(within.iter().flat_map(|scope| scope.first.iter().rev())) {
+            if let Some(score) = self.rows.get(id).and_then(|row| scores.get_mut(*row as usize)) {
+                *score = score.saturating_add(points);
+            }
+        }
         let found: Vec<(&ProductEntry, u32)> = self
             .products
             .iter()

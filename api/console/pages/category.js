@@ -1,4 +1,4 @@
-// What buyers see of a category: its name, text and picture, and their translations.
+// What buyers see of a category: its name, text and picture, their translations, and its products.
 
 import { useResource } from '../lib/api.js';
 import { t } from '../lib/i18n.js';
@@ -13,25 +13,30 @@ import { OwnFieldsCard } from '../components/own-fields.js';
 import { Card, Page, UnloadedPage } from '../components/page.js';
 import { PictureField } from '../components/picture-field.js';
 import { TranslationsCard } from '../components/translations.js';
+import { ProductOrder } from './category/product-order.js';
+import { ConditionEditor } from './conditions/editor.js';
 
 /** @param {{ id: string }} props */
 export default function Category({ id }) {
   const path = `/categories/${id}`;
   const { data: category, error } = useResource(path);
-  const { field, values, set, fault, view } = useEditor(category && { description: '', picture: null, ...category }, {
-    path,
-    fields: [
-      {
-        name: 'picture',
-        label: t('Image'),
-        show: picture =>
-          picture && html`
-            <img src=${`/media/${picture.hash}/160`} alt="" />
-            ${picture.alt}
-          `,
-      },
-    ],
-  });
+  const { field, values, set, fault, view } = useEditor(
+    category && { description: '', picture: null, condition: null, product_order: [], ...category },
+    {
+      path,
+      fields: [
+        {
+          name: 'picture',
+          label: t('Image'),
+          show: picture =>
+            picture && html`
+              <img src=${`/media/${picture.hash}/160`} alt="" />
+              ${picture.alt}
+            `,
+        },
+      ],
+    },
+  );
   /** @type {[string, string]} */
   const back = ['/categories', t('Categories')];
   if (!category) return html`<${UnloadedPage} back=${back} error=${error} />`;
@@ -58,16 +63,26 @@ export default function Category({ id }) {
         `
       }>
       <fieldset class="beside bare" disabled=${!may('catalog:write')}>
-        <${Card} label=${t('Category')}>
-          <div class="stack">
-            <${Text} ...${field('name', t('Name'))} />
-            <${MarkdownField}
-              lines=${10}
-              ...${field('description', t('Description'))}
-              help=${t('Shown above the products of this category.')}
+        <div class="stack">
+          <${Card} label=${t('Category')}>
+            <div class="stack">
+              <${Text} ...${field('name', t('Name'))} />
+              <${MarkdownField}
+                lines=${5}
+                ...${field('description', t('Description'))}
+                help=${t('Shown above the products of this category.')}
+              />
+            </div>
+          <//>
+          <${Card} title=${t('Fill automatically')}>
+            <${ConditionEditor}
+              place="CATEGORY"
+              ...${field('condition', t('Add every product for which'))}
+              help=${t('Matching products join and leave by themselves, and get the discounts of this category.')}
             />
-          </div>
-        <//>
+          <//>
+          <${ProductOrder} category=${id} ...${field('product_order', t('Order of the products'))} />
+        </div>
         <div class="stack">
           <${Card}>
             <div class="stack">

@@ -1,5 +1,6 @@
 //! The pages for buyers: content, languages, addresses, and texts of users that stay text.
 
+mod categories;
 mod filters;
 mod own_fields;
 

@@ -57,14 +57,16 @@ pub fn newest(
     if api.tables.read_in(ViewExtent::Catalogue, |_, _| ()).is_none() {
         return Ok(page);
     }
-    with_overview(rows, page, in_index(api, &within(rows, category, search))?)
+    with_overview(rows, page, in_index(api, &within(rows, category, search)?)?)
 }
 
-fn within(rows: &StoreRows, category: Option<CategoryId>, mut search: ProductSearch) -> ProductSearch {
+fn within(rows: &StoreRows, category: Option<CategoryId>, mut search: ProductSearch) -> ApiResult<ProductSearch> {
+    let is_featured = search.sorting.0 == ProductSorting::Relevance && search.selection.text.is_empty();
     let scope = search.within.get_or_insert_default();
     scope.category = category.map(PrefixedId::uid);
     scope.fields = rows.offers.rules.fields.filters().map(|field| field.key.clone()).collect();
-    search
+    scope.first = rows.product_order(category.filter(|_| is_featured))?;
+    Ok(search)
 }
 
 fn with_overview(rows: &StoreRows, page: TilePage, found: ProductMatches) -> ApiResult<TilePage> {
@@ -81,7 +83,7 @@ pub fn find(
     category: Option<CategoryId>,
     search: ProductSearch,
 ) -> ApiResult<FoundTiles> {
-    let search = within(rows, category, search);
+    let search = within(rows, category, search)?;
     let found = match by_own_prices(api, rows, &search)? {
         Some(found) => found,
         None => in_index(api, &search)?,

@@ -360,7 +360,7 @@ async fn answer(api: &ApiState, kind: StorePage, request: Request) -> Response {
     };
     let currency = api.shop.rules().map_or(ListChoice::PLAIN.currency, |rules| rules.pricing.set().currency);
     if kind == StorePage::Search
-        || (kind == StorePage::Category && !ListChoice::of(&visit, "", currency).is_plain())
+        || (kind == StorePage::Category && !ListChoice::of(&visit, "", true, currency).is_plain())
         || (kind == StorePage::Nowhere && links::is_former_product(&visit))
     {
         catch_up(api, ViewExtent::Catalogue, api.status().applied, 0).await;
@@ -537,7 +537,8 @@ fn category(
         return Ok(Shown::Moved(visit.requested().at_path(&address).encoded()));
     }
     let below = rows.categories_below(Some(id))?;
-    let choice = ListChoice::of(visit, "", rows.offers.pricing.currency());
+    let has_own_order = !rows.product_order(Some(id))?.is_empty();
+    let choice = ListChoice::of(visit, "", has_own_order, rows.offers.pricing.currency());
     let search = choice.search(visit, after);
     let tiles = if choice.is_plain() {
         finding::newest(api, rows, Some(id), search)?
@@ -586,7 +587,7 @@ fn search(
     after: Option<ProductId>,
 ) -> ApiResult<Shown> {
     let text: String = visit.parameter("q").unwrap_or_default().trim().chars().take(SEARCH_CHARS_MAX).collect();
-    let choice = ListChoice::of(visit, &text, rows.offers.pricing.currency());
+    let choice = ListChoice::of(visit, &text, false, rows.offers.pricing.currency());
     let found = find(api, rows, None, choice.search(visit, after))?;
     Ok(page(lists::search(visit, shop, &choice, found.is_exact, &found.page)))
 }

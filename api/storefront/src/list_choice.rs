@@ -17,6 +17,7 @@ use crate::{
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum ListOrder {
+    Featured,
     Relevance,
     Newest,
     Cheapest,
@@ -24,16 +25,21 @@ enum ListOrder {
 }
 
 impl ListOrder {
-    const ALL: [Self; 4] = [Self::Relevance, Self::Newest, Self::Cheapest, Self::Dearest];
+    const ALL: [Self; 5] = [Self::Relevance, Self::Newest, Self::Cheapest, Self::Dearest, Self::Featured];
 
     /// Returns the orders of a list with this search text. The first is the default.
-    fn offered(text: &str) -> &'static [Self] {
-        if text.is_empty() { &[Self::Newest, Self::Cheapest, Self::Dearest] } else { &Self::ALL }
+    fn offered(text: &str, has_own_order: bool) -> &'static [Self] {
+        match text {
+            "" if has_own_order => &[Self::Featured, Self::Newest, Self::Cheapest, Self::Dearest],
+            "" => &[Self::Newest, Self::Cheapest, Self::Dearest],
+            _ => &[Self::Relevance, Self::Newest, Self::Cheapest, Self::Dearest],
+        }
     }
 
     /// Returns the value of `sort`, as in the API.
     fn name(self) -> &'static str {
         match self {
+            Self::Featured => "featured",
             Self::Relevance => "relevance",
             Self::Newest => "-created_at",
             Self::Cheapest => "price",
@@ -43,7 +49,7 @@ impl ListOrder {
 
     fn sorting(self) -> (ProductSorting, bool) {
         match self {
-            Self::Relevance => (ProductSorting::Relevance, true),
+            Self::Featured | Self::Relevance => (ProductSorting::Relevance, true),
             Self::Newest => (ProductSorting::Created, true),
             Self::Cheapest => (ProductSorting::Price, false),
             Self::Dearest => (ProductSorting::Price, true),
@@ -52,6 +58,7 @@ impl ListOrder {
 
     fn label(self, visit: &Visit) -> &str {
         match self {
+            Self::Featured => visit.say("Featured"),
             Self::Relevance => visit.say("Best match"),
             Self::Newest => visit.say("Newest"),
             Self::Cheapest => visit.say("Lowest price"),
@@ -65,6 +72,8 @@ pub struct ListChoice<'a> {
     /// The search text; empty outside the search.
     pub text: &'a str,
     order: ListOrder,
+    /// Whether the list is that of a category with a `product_order`.
+    has_own_order: bool,
     pub only_available: bool,
     /// See [`ListScope::filters`]. Sorted, so that a selection has one address.
     pub filters: Vec<String>,
@@ -78,6 +87,7 @@ impl<'a> ListChoice<'a> {
     pub const PLAIN: Self = Self {
         text: "",
         order: ListOrder::Newest,
+        has_own_order: false,
         only_available: false,
         filters: Vec::new(),
         prices_minor: [None; 2],
@@ -85,8 +95,9 @@ impl<'a> ListChoice<'a> {
     };
 
     /// Ignores invalid values.
-    pub fn of(visit: &Visit, text: &'a str, currency: Currency) -> Self {
-        let (offered, name) = (ListOrder::offered(text), visit.parameter("sort"));
+    pub fn of(visit: &Visit, text: &'a str, has_own_order: bool, currency: Currency) -> Self {
+        let offered = ListOrder::offered(text, has_own_order);
+        let name = visit.parameter("sort");
         let order = offered.iter().copied().find(|order| name.as_deref() == Some(order.name()));
         let only_available = visit.parameter("available").as_deref() == Some("1");
         let mut filters = filters_in(&visit.parameter("filter").unwrap_or_default());
@@ -96,15 +107,23 @@ impl<'a> ListChoice<'a> {
             [Some(low), Some(high)] if low > high => [Some(high), Some(low)],
             given => given,
         };
-        Self { text, order: order.unwrap_or(offered[0]), only_available, filters, prices_minor, currency }
+        Self {
+            text,
+            order: order.unwrap_or(offered[0]),
+            has_own_order,
+            only_available,
+            filters,
+            prices_minor,
+            currency,
+        }
     }
 
     /// Reads the parameters of the API. Without a text, `relevance` means the default.
     ///
     /// # Errors
     /// 400 for an invalid value.
-    pub fn of_query(query: &Query<'_>, text: &'a str) -> ApiResult<Self> {
-        let offered = ListOrder::offered(text);
+    pub fn of_query(query: &Query<'_>, text: &'a str, has_own_order: bool) -> ApiResult<Self> {
+        let offered = ListOrder::offered(text, has_own_order);
         let order = query.read_choice("sort", &ListOrder::ALL, ListOrder::name)?.filter(|one| offered.contains(one));
         let only_available = query.read_switch("available", "available products")?;
         let must_be = format!("at most {FILTERS_MAX} values such as Colour:Red, separated by |");
@@ -116,12 +135,16 @@ impl<'a> ListChoice<'a> {
         };
         let (filters, prices_minor) = (filters.unwrap_or_default(), [price("price_gte")?, price("price_lte")?]);
         let order = order.unwrap_or(offered[0]);
-        Ok(Self { text, order, only_available, filters, prices_minor, currency: Self::PLAIN.currency })
+        Ok(Self { text, order, has_own_order, only_available, filters, prices_minor, currency: Self::PLAIN.currency })
     }
 
     /// Returns the values of `sort`.
-    pub fn order_names() -> [&'static str; 4] {
+    pub fn order_names() -> [&'static str; 5] {
         ListOrder::ALL.map(ListOrder::name)
+    }
+
+    fn offered(&self) -> &'static [ListOrder] {
+        ListOrder::offered(self.text, self.has_own_order)
     }
 
     pub fn is_plain(&self) -> bool {
@@ -149,7 +172,7 @@ impl<'a> ListChoice<'a> {
     pub fn parameters(&self) -> Vec<(&'static str, String)> {
         let all = [
             ("q", (!self.text.is_empty()).then(|| self.text.to_owned())),
-            ("sort", (self.order != ListOrder::offered(self.text)[0]).then(|| self.order.name().to_owned())),
+            ("sort", (self.order != self.offered()[0]).then(|| self.order.name().to_owned())),
             ("available", self.only_available.then(|| "1".to_owned())),
             ("filter", (!self.filters.is_empty()).then(|| self.filters.join("|"))),
             ("price_min", self.prices_minor[0].map(|minor| self.amount(minor))),
@@ -171,7 +194,7 @@ impl<'a> ListChoice<'a> {
     /// Returns the parameter with the key of the previous page's last product, if the order has one.
     fn key_parameter(&self) -> Option<&'static str> {
         match self.order {
-            ListOrder::Relevance => Some("after_score"),
+            ListOrder::Featured | ListOrder::Relevance => Some("after_score"),
             ListOrder::Cheapest | ListOrder::Dearest => Some("after_price"),
             ListOrder::Newest => None,
         }
@@ -203,7 +226,7 @@ impl<'a> ListChoice<'a> {
         let sorted = |order: ListOrder| Self { order, ..self.clone() }.link(visit, path, None);
         html! {
             nav.list-choice aria-label=(visit.say("Sort and filter")) {
-                @for order in ListOrder::offered(self.text) {
+                @for order in self.offered() {
                     a rel="nofollow" href=(sorted(*order)) aria-current=[(*order == self.order).then_some("true")] {
                         (order.label(visit))
                     }

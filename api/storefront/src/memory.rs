@@ -19,6 +19,7 @@ pub enum MemoryKey {
     Tile(Uid),
     ProductLink(Uid),
     CategoryPath(Uid),
+    ProductOrder(Uid),
     CategoriesBelow(Option<Uid>),
     /// With the number of products.
     Newest(Option<Uid>, usize),

@@ -402,7 +402,7 @@ impl StoreRows {
 
     /// Returns the [path](Self::category_path) of a product's first visible category; empty without one.
     pub fn breadcrumbs(&self, product: &Product) -> ApiResult<Vec<CategoryLink>> {
-        for id in &product.category_ids {
+        for id in &product.all_categories() {
             if let Some(path) = self.category_path(*id)? {
                 return Ok(path);
             }
@@ -445,8 +445,19 @@ impl StoreRows {
         Ok(all)
     }
 
+    /// Returns [`Category::product_order`], which may name products that have left the category.
+    pub fn product_order(&self, category: Option<CategoryId>) -> ApiResult<Vec<Uid>> {
+        let Some(id) = category else { return Ok(Vec::new()) };
+        self.kept(MemoryKey::ProductOrder(id.uid()), || {
+            let named = self.category(id)?.map(|category| category.product_order).unwrap_or_default();
+            let ids = Vec::from_iter(named.into_iter().map(PrefixedId::uid));
+            let bytes = size_of_val(ids.as_slice());
+            Ok((ids, bytes))
+        })
+    }
+
     /// Returns the newest products, or those in a category and below it, after the product `after`;
-    /// and whether there are more.
+    /// and whether there are more. Those of the category's own order come first.
     pub fn newest(
         &self,
         category: Option<CategoryId>,
@@ -460,27 +471,38 @@ impl StoreRows {
             self.kept(MemoryKey::Newest(category.map(PrefixedId::uid), limit), || Ok((read()?, ITEM_BYTES)))?
         };
         let has_more = ids.len() > limit;
-        Ok((self.tiles(ids.into_iter().rev().take(limit))?, has_more))
+        Ok((self.tiles(ids.into_iter().take(limit))?, has_more))
     }
 
-    fn newest_ids(
-        &self,
-        category: Option<CategoryId>,
-        after: Option<ProductId>,
-        limit: usize,
-    ) -> ApiResult<BTreeSet<Uid>> {
-        let lists = match category {
+    fn newest_ids(&self, category: Option<CategoryId>, after: Option<ProductId>, limit: usize) -> ApiResult<Vec<Uid>> {
+        let lists: Vec<Option<CategoryId>> = match category {
             Some(category) => self.subtree(category)?.into_iter().map(Some).collect(),
             None => vec![None],
         };
-        let (mut ids, mut hidden) = (BTreeSet::new(), self.hidden_ids(after));
-        for category in lists {
-            ids.extend(self.listed_ids(category, after, limit, &mut hidden)?.into_iter().map(PrefixedId::uid));
-            while ids.len() > limit {
-                ids.pop_first();
+        let order = self.product_order(category)?;
+        let passed = after.map_or(Some(0), |last| order.iter().position(|id| *id == last.uid()).map(|at| at + 1));
+
+        let mut first = Vec::new();
+        for &id in &order[passed.unwrap_or(order.len())..] {
+            let Some(product) = self.rows.content::<Product>(id)? else { continue };
+            let is_member = product.all_categories().into_iter().any(|own| lists.contains(&Some(own)));
+            first.extend((is_member && product.status == ProductStatus::Active && !product.hidden).then_some(id));
+            if first.len() == limit {
+                return Ok(first);
             }
         }
-        Ok(ids)
+
+        let after = after.filter(|_| passed.is_none());
+        let mut hidden = self.hidden_ids(after);
+        let mut others = BTreeSet::new();
+        for category in lists {
+            let ids = self.listed_ids(category, after, limit + order.len(), &mut hidden)?;
+            others.extend(ids.into_iter().map(PrefixedId::uid).filter(|id| !order.contains(id)));
+            while others.len() > limit {
+                others.pop_first();
+            }
+        }
+        Ok(first.into_iter().chain(others.into_iter().rev()).take(limit).collect())
     }
 
     fn hidden_ids(&self, after: Option<ProductId>) -> HiddenIds<'_> {

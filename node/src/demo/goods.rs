@@ -312,6 +312,13 @@ pub async fn create(client: &Client, categories: &BTreeMap<&str, String>) -> any
     for (name, chinese) in CATEGORIES {
         translations.extend(categories.get(name).map(|id| (id.clone(), json!({"name": chinese}))));
     }
+
+    let is_everyday =
+        |tea: &String| format!("'{tea}' in line.product.category_ids and line.variant.price_minor < 10000");
+    let everyday = json!({"name": "Everyday leaves", "condition": categories.get("Tea").map(is_everyday)});
+    let everyday = client.post("/api/v2/categories", "demo-category-everyday", &everyday).await?.id()?;
+    translations.push((everyday, json!({"name": "日常口粮"})));
+
     let mut skus = Vec::new();
     // The shop shows the newest products first.
     for goods in GOODS.iter().rev() {

@@ -1,16 +1,16 @@
 //! A category of products. Categories form a tree.
 //!
 //! A category can be shown or hidden at a scheduled time, such as the beginning and the end of a
-//! campaign.
+//! campaign. Its products are those that name it, and those that match its condition.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::picture::ProductPicture;
+use super::{picture::ProductPicture, product::Product};
 use crate::{
     document::{
         AUDIT_LEVEL, CodedRefusal, DOCUMENTS_LEVEL, DocumentBody, DocumentId, DocumentKind, DocumentList,
-        DocumentReference, Due, ListKey, TERMS_LEVEL,
+        DocumentReference, Due, ListKey, ListLimit, TERMS_LEVEL,
     },
     fields::FieldValues,
     id::{PrefixedId, Uid},
@@ -20,6 +20,10 @@ use crate::{
 
 /// Maximum number of scheduled changes of one category.
 pub const SCHEDULE_MAX: usize = 10;
+/// Maximum number of categories with a condition. Each change of a product evaluates all of them.
+pub const CONDITIONAL_CATEGORIES_MAX: usize = 200;
+/// Maximum length of [`Category::product_order`]. It fits into a document beside the longest description.
+pub const ORDERED_PRODUCTS_MAX: usize = 500;
 
 /// Number of the kind [`super::Product`], whose documents name categories.
 pub(super) const PRODUCT_KIND: u16 = 4;
@@ -28,6 +32,7 @@ pub(super) const PRODUCTS_BY_CATEGORY: u8 = 2;
 /// The list of the subcategories of a category. The value is the id of the parent, or 0 for the
 /// categories at the top.
 const BY_PARENT: u8 = 1;
+const WITH_CONDITION: u8 = 2;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
@@ -65,6 +70,12 @@ pub struct Category {
     /// The values of own fields, by their keys.
     #[serde(default, skip_serializing_if = "FieldValues::is_empty")]
     pub fields: FieldValues,
+    /// Products with a variant that matches it are in the category, besides those that name it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub condition: Option<String>,
+    /// The products that its page shows first, as far as they are in it. The others follow, newest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub product_order: Vec<DocumentId<Product>>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -75,6 +86,9 @@ pub enum CategoryAction {
 }
 
 impl Category {
+    /// The list of the categories that have a condition.
+    pub const CONDITIONAL: ListKey = ListKey { list: WITH_CONDITION, value: 0 };
+
     /// Returns an active category without a schedule, a text or a picture.
     pub fn new(name: String, parent_id: Option<DocumentId<Self>>) -> Self {
         let (status, schedule) = (CategoryStatus::Active, Vec::new());
@@ -86,6 +100,8 @@ impl Category {
             description: String::new(),
             picture: None,
             fields: FieldValues::new(),
+            condition: None,
+            product_order: Vec::new(),
         }
     }
 
@@ -105,9 +121,20 @@ impl DocumentBody for Category {
         read_permission: Permission::CatalogRead,
         audit_topic: AuditTopic::Catalog,
         level: DOCUMENTS_LEVEL,
-        additions: &[("description", AUDIT_LEVEL), ("picture", AUDIT_LEVEL), ("fields", TERMS_LEVEL)],
+        additions: &[
+            ("description", AUDIT_LEVEL),
+            ("picture", AUDIT_LEVEL),
+            ("fields", TERMS_LEVEL),
+            ("condition", TERMS_LEVEL),
+            ("product_order", TERMS_LEVEL),
+        ],
         personal_data: None,
     };
+    const LIMIT: Option<ListLimit> = Some(ListLimit {
+        list: WITH_CONDITION,
+        count_max: CONDITIONAL_CATEGORIES_MAX,
+        what: "the number of categories with a condition",
+    });
     type Action = CategoryAction;
 
     fn perform(self, action: CategoryAction) -> Result<(Self, &'static str), CodedRefusal> {
@@ -127,7 +154,9 @@ impl DocumentBody for Category {
     }
 
     fn list_keys(&self) -> Vec<ListKey> {
-        vec![ListKey::ALL, Self::below(self.parent_id)]
+        let mut keys = vec![ListKey::ALL, Self::below(self.parent_id)];
+        keys.extend(self.condition.is_some().then_some(Self::CONDITIONAL));
+        keys
     }
 
     fn references(&self) -> Vec<DocumentReference> {

@@ -19,7 +19,10 @@ mod variant_options;
 mod variant_sale;
 
 pub use bulk_change::{BULK_PRODUCTS_MAX, BulkAction, BulkChange, BulkFailure, BulkResults, BulkStatus};
-pub use category::{Category, CategoryAction, CategoryStatus, SCHEDULE_MAX, ScheduledStatus};
+pub use category::{
+    CONDITIONAL_CATEGORIES_MAX, Category, CategoryAction, CategoryStatus, ORDERED_PRODUCTS_MAX, SCHEDULE_MAX,
+    ScheduledStatus,
+};
 pub use handling::{Handling, UNLIMITED_UNITS};
 pub use import::{
     Import, ImportAction, ImportCounts, ImportReading, ImportReport, ImportResults, ImportStatus, ImportTable,

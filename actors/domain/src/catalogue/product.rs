@@ -10,7 +10,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    category::{Category, PRODUCT_KIND, PRODUCTS_BY_CATEGORY},
+    category::{CONDITIONAL_CATEGORIES_MAX, Category, PRODUCT_KIND, PRODUCTS_BY_CATEGORY},
     handling::Handling,
     manufacturer::{Manufacturer, PRODUCTS_BY_MANUFACTURER},
     measure::ContentMeasure,
@@ -18,8 +18,8 @@ use super::{
 };
 use crate::{
     document::{
-        AUDIT_LEVEL, CodedRefusal, DOCUMENTS_LEVEL, DocumentBody, DocumentId, DocumentKind, DocumentReference, ListKey,
-        SELLING_LEVEL, TERMS_LEVEL,
+        AUDIT_LEVEL, CodedRefusal, DOCUMENTS_LEVEL, DocumentBody, DocumentId, DocumentKind, DocumentReference,
+        LIST_KEYS_MAX, ListKey, SELLING_LEVEL, TERMS_LEVEL,
     },
     fields::FieldValues,
     id::{PrefixedId, SkuId, as_text},
@@ -65,6 +65,7 @@ const BY_STATUS: u8 = 1;
 /// Lists of the products in a category that have a status: this number and that of the status.
 const BY_CATEGORY_AND_STATUS: u8 = 3;
 const HIDDEN_LIST: u8 = 6;
+const MATCHED_LIST: u8 = 8;
 
 /// A draft is not published yet, and an archived product is no longer offered.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -214,6 +215,9 @@ pub struct Product {
     /// Only the SKUs of an `ACTIVE` product can be ordered.
     pub status: ProductStatus,
     pub category_ids: Vec<DocumentId<Category>>,
+    /// The further categories that it is in because it matches their `condition`. The shop sets them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub matched_category_ids: Vec<DocumentId<Category>>,
     pub tags: Vec<String>,
     /// Properties that all variants share, such as `Origin`.
     pub attributes: BTreeMap<String, String>,
@@ -265,6 +269,13 @@ pub enum ProductAction {
 impl Product {
     /// The list of the hidden products, which are also in all their other lists.
     pub const HIDDEN: ListKey = ListKey { list: HIDDEN_LIST, value: 0 };
+    /// The list of the products that have [`Self::matched_category_ids`].
+    pub const MATCHED: ListKey = ListKey { list: MATCHED_LIST, value: 0 };
+
+    /// Returns the categories that it names, and then those that it matches.
+    pub fn all_categories(&self) -> Vec<DocumentId<Category>> {
+        self.category_ids.iter().chain(&self.matched_category_ids).copied().collect()
+    }
 
     /// Returns the product without its texts and pictures. Any other field may change what a buyer
     /// gets for a price.
@@ -342,12 +353,14 @@ impl DocumentBody for Product {
             ("variants/compare_at_kind", TERMS_LEVEL),
             ("variants/content", TERMS_LEVEL),
             ("variants/content_base", TERMS_LEVEL),
+            ("matched_category_ids", TERMS_LEVEL),
             ("fields", TERMS_LEVEL),
             ("variants/fields", TERMS_LEVEL),
         ],
         personal_data: None,
     };
     const BYTES_MAX: usize = PRODUCT_BYTES_MAX + PAUSED_BYTES;
+    const LISTS_MAX: usize = LIST_KEYS_MAX + CONDITIONAL_CATEGORIES_MAX + 1;
     type Action = ProductAction;
 
     fn perform(self, action: ProductAction) -> Result<(Self, &'static str), CodedRefusal> {
@@ -366,6 +379,9 @@ impl DocumentBody for Product {
         for category in &self.category_ids {
             keys.extend([None, Some(self.status)].map(|status| Self::listed(status, Some(*category))));
         }
+        // Matches are not in the list for all statuses, which prevents the removal of a category.
+        keys.extend(self.matched_category_ids.iter().map(|id| Self::listed(Some(self.status), Some(*id))));
+        keys.extend((!self.matched_category_ids.is_empty()).then_some(Self::MATCHED));
         keys.extend(self.hidden.then_some(Self::HIDDEN));
         keys.extend(self.manufacturer_id.map(|id| ListKey { list: PRODUCTS_BY_MANUFACTURER, value: id.uid().0 }));
         keys

@@ -155,6 +155,8 @@ pub trait DocumentBody:
     const ENCRYPTED: &'static [&'static str] = &[];
     /// Maximum size of the content as JSON, in bytes.
     const BYTES_MAX: usize = BODY_BYTES_MAX;
+    /// Maximum number of lists that contain a document.
+    const LISTS_MAX: usize = super::LIST_KEYS_MAX;
     /// No document is created in a list that has reached this limit. Releases before 0.9 may have
     /// stored a few more, which can still be changed.
     const LIMIT: Option<ListLimit> = None;

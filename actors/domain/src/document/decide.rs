@@ -9,7 +9,7 @@ use super::{
     body::hide_secrets,
     due::Due,
     kinds::DocumentRules,
-    lists::{LIST_KEYS_MAX, ListKey},
+    lists::ListKey,
     merge_patch::merge_patch,
     refusal::{CodedRefusal, RefusalCode},
     request::{DocumentOperation, DocumentRequest},
@@ -150,8 +150,8 @@ fn check_version(
 
 fn check_limits(rules: &DocumentRules, content: &Content) -> Result<(), CodedRefusal> {
     let name = rules.kind.name;
-    if content.keys.len() > LIST_KEYS_MAX {
-        return Err(CodedRefusal::limit(format!("the number of lists that contain the {name}"), LIST_KEYS_MAX));
+    if content.keys.len() > rules.lists_max {
+        return Err(CodedRefusal::limit(format!("the number of lists that contain the {name}"), rules.lists_max));
     }
     if content.body.len() > rules.bytes_max {
         return Err(CodedRefusal::limit(format!("the size of the {name} in bytes"), rules.bytes_max));

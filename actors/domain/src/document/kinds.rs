@@ -223,6 +223,7 @@ pub struct DocumentRules {
     /// The schema of the content, including its secrets.
     pub schema: fn(&mut SchemaGenerator) -> Schema,
     pub(super) bytes_max: usize,
+    pub(super) lists_max: usize,
     pub(super) is_removed_when_due: bool,
     pub(super) parse: fn(&str) -> serde_json::Result<Box<dyn AnyContent>>,
     pub(super) initial: fn() -> Option<Box<dyn AnyContent>>,
@@ -252,6 +253,7 @@ impl DocumentRules {
             is_bookkeeping: T::IS_BOOKKEEPING,
             schema: T::json_schema,
             bytes_max: T::BYTES_MAX,
+            lists_max: T::LISTS_MAX,
             is_removed_when_due: T::IS_REMOVED_WHEN_DUE,
             parse: |text| Ok(Box::new(T::parse(text)?)),
             initial: || Some(Box::new(T::initial()?)),

@@ -49,6 +49,14 @@ const builtIn = () => [
   ['$ not in line.product.tags', t('The product lacks the tag'), 'text'],
   ['$ in line.product.category_ids', t('The product is in the category'), 'category'],
   ['$ not in line.product.category_ids', t('The product is not in the category'), 'category'],
+  ['$ in line.product.title', t('The title contains'), 'text'],
+  ['$ not in line.product.title', t('The title does not contain'), 'text'],
+  ['$ in line.variant.properties', t('It has a property such as Colour:Red'), 'text'],
+  ['line.variant.price_minor >= $', t('The price is at least'), 'amount'],
+  ['line.variant.price_minor < $', t('The price is below'), 'amount'],
+  ['line.variant.is_reduced', t('The price is reduced')],
+  ['not line.variant.is_reduced', t('The price is not reduced')],
+  ['line.product.age_days < $', t('The product’s age in days is below'), 'count'],
 ];
 
 /** @param {Variable} variable @returns {Clause[]} */

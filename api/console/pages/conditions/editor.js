@@ -35,8 +35,8 @@ export function ConditionEditor({ place, label, value, onInput, fault, help, cur
   const inputOf = (/** @type {string} */ pattern) => clauses.find(([one]) => one === pattern)?.[2];
   const isEmpty = (/** @type {Row} */ row) => !!inputOf(row.pattern) && row.value === null;
   const setRows = (/** @type {Row[]} */ next) => onInput(expressionOf(next, joiner));
-  // An automation is tried as a whole.
-  const canBeTried = !!value && place !== 'AUTOMATION' && may('orders:read') && !rows.some(isEmpty);
+  // An automation is tried as a whole, and a category does not depend on orders.
+  const canBeTried = !!value && !['AUTOMATION', 'CATEGORY'].includes(place) && may('orders:read') && !rows.some(isEmpty);
 
   /** @param {string} text */
   const write = text => {
@@ -77,7 +77,10 @@ export function ConditionEditor({ place, label, value, onInput, fault, help, cur
           value=${rows}
           onInput=${setRows}
           add=${t('New condition')}
-          blank=${{ pattern: place === 'LINE_FIELD' ? '$ in line.product.tags' : 'customer.is_new', value: null }}>
+          blank=${{
+            pattern: ['LINE_FIELD', 'CATEGORY'].includes(place) ? '$ in line.product.tags' : 'customer.is_new',
+            value: null,
+          }}>
           ${rowAt}
         <//>
         ${rows.length > 1 && html`

@@ -33,7 +33,9 @@ use agora_api_base::{
     subject::{Chapter, Subject},
     web::{serve_text, shop_address},
 };
-use agora_domain::{SkuId, Uid, fields::FieldOwner, id::PrefixedId, people::Permission, shop::ShopLanguage};
+use agora_domain::{
+    SkuId, Uid, catalogue::Category, fields::FieldOwner, id::PrefixedId, people::Permission, shop::ShopLanguage,
+};
 use agora_views::ViewExtent;
 use http::{
     StatusCode,
@@ -265,7 +267,12 @@ async fn products(call: Call) -> ApiResult<Reply> {
     })?;
     let limit = limit.unwrap_or(TILES_MAX);
     let text = query.search_text()?.unwrap_or_default();
-    let choice = ListChoice::of_query(&query, text.trim())?;
+    let stored = match category {
+        Some(id) => call.api.shop.read_local()?.content::<Category>(id.uid())?,
+        None => None,
+    };
+    let has_own_order = stored.is_some_and(|category| !category.product_order.is_empty());
+    let choice = ListChoice::of_query(&query, text.trim(), has_own_order)?;
     fields::check_filters(&query, &call.api.shop.rules()?.fields)?;
     let list = format!("storefront {:?} {:?}", category.map(|id| id.to_string()), choice.parameters());
     let cursor = query.given("cursor").map(|text| call.api.cursors.open_ranked(&list, text)).transpose()?;

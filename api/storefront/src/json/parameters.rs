@@ -26,7 +26,8 @@ pub fn parameter(name: &str) -> Option<Value> {
         "q" => search("Words to search for."),
         "sort" => about(
             one_of(&ListChoice::order_names()),
-            "The order of the list. `-` means descending. Default: `relevance` with `q`, otherwise `-created_at`.",
+            "The order of the list. `-` means descending. Default: `relevance` with `q`, `featured` in a category \
+             with a `product_order`, otherwise `-created_at`.",
         ),
         "available" => switch("Selects the products that can be ordered."),
         "filter" => like(

@@ -1,6 +1,11 @@
 //! `/categories`: the tree of product categories.
 
-use agora_actors::ReadView;
+use std::collections::BTreeSet;
+
+use agora_actors::{
+    ReadView,
+    conditions::{ConditionPlace, condition_variables},
+};
 use agora_api_base::{
     access::auth::Access,
     documents::{self, DocumentView, FieldChanges, json_text, show_written},
@@ -20,15 +25,20 @@ use agora_api_base::{
         reply::Reply,
         schema::{about, id, string},
     },
+    shared::{conditions::read_expression, own_fields::check_values},
 };
 use agora_domain::{
     Command, Document, Uid,
-    catalogue::{Category, CategoryAction, CategoryStatus, DESCRIPTION_CHARS_MAX, SCHEDULE_MAX, ScheduledStatus},
+    catalogue::{
+        CONDITIONAL_CATEGORIES_MAX, Category, CategoryAction, CategoryStatus, DESCRIPTION_CHARS_MAX,
+        ORDERED_PRODUCTS_MAX, Product, SCHEDULE_MAX, ScheduledStatus,
+    },
     command::NAME_CHARS_MAX,
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
     fields::{FieldValues, GivenValues},
     id::PrefixedId,
     people::Permission,
+    pricing::CONDITION_CHARS_MAX,
 };
 use http::Method;
 use schemars::JsonSchema;
@@ -115,6 +125,10 @@ struct NewCategory {
     picture: Option<PictureBody>,
     /// The values of own fields, by their keys.
     fields: Option<GivenValues>,
+    #[schemars(length(max = CONDITION_CHARS_MAX))]
+    condition: Option<String>,
+    #[serde(default)]
+    product_order: Omittable<NewProductOrder>,
 }
 
 #[derive(Default, Deserialize, JsonSchema)]
@@ -129,6 +143,9 @@ struct CategoryPatch {
     picture: Omittable<Option<PictureBody>>,
     /// Values of own fields, by their keys. Those that are not named stay, and null removes one.
     fields: Omittable<GivenValues>,
+    #[schemars(length(max = CONDITION_CHARS_MAX))]
+    condition: Omittable<Option<String>>,
+    product_order: Omittable<NewProductOrder>,
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -141,6 +158,7 @@ struct CategoryMove {
 }
 
 type NewSchedule = List<NewScheduledStatus, SCHEDULE_MAX>;
+type NewProductOrder = List<GivenId<DocumentId<Product>>, ORDERED_PRODUCTS_MAX>;
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -163,6 +181,8 @@ impl NewCategory {
             description: check.value("/description", self.description),
             picture: check.value("/picture", self.picture),
             fields: self.fields.unwrap_or_default().applied_to(FieldValues::new()),
+            condition: self.condition,
+            product_order: check.value("/product_order", self.product_order).map(distinct).unwrap_or_default(),
         };
         Ok(check.done(Some(category))?)
     }
@@ -181,6 +201,8 @@ impl CategoryPatch {
         changes.read(&mut check, "description", self.description);
         changes.read(&mut check, "picture", self.picture);
         changes.set("fields", self.fields.0.unwrap_or_default().patch());
+        changes.set("condition", self.condition.0);
+        changes.set("product_order", check.value("/product_order", self.product_order).map(distinct));
         changes.done(check)
     }
 }
@@ -198,8 +220,10 @@ impl CategoryMove {
 async fn create(mut call: Call) -> ApiResult<Reply> {
     let given: NewCategory = parse(&call.body().await?)?;
     let values = given.fields.clone().unwrap_or_default();
+    let condition = given.condition.clone();
     let operation = DocumentOperation::Create(json_text(&given.into_body()?));
     check_category(&call, None, &values).await?;
+    check_condition(&call, None, condition).await?;
 
     let request = DocumentRequest { kind: Category::KIND.number, id: None, if_version: None, operation };
     let written = call.write(Command::Document(request)).await?;
@@ -213,11 +237,37 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
     let expected = if_match(&call.headers)?;
     let given: CategoryPatch = parse(&call.body().await?)?;
     let values = given.fields.0.clone().unwrap_or_default();
+    let condition = given.condition.0.clone().flatten();
     let operation = DocumentOperation::Patch(given.into_changes()?.into_json());
     check_category(&call, Some(id.uid()), &values).await?;
+    check_condition(&call, Some(id), condition).await?;
 
     let written = documents::change(&call, id, Some(&expected), operation).await?;
     show_written::<Category>(&written, written_document(&written)?, Success::Ok)
+}
+
+async fn check_condition(call: &Call, id: Option<CategoryId>, source: Option<String>) -> ApiResult<()> {
+    let Some(source) = source else { return Ok(()) };
+
+    check_values(call, &|fields, rows, check| {
+        read_expression(check, "/condition", &source, ConditionPlace::Category, &condition_variables(fields));
+
+        let conditional = rows.document_ids::<Category>(Category::CONDITIONAL, None, false);
+        let ids = conditional.take(CONDITIONAL_CATEGORIES_MAX).collect::<Result<Vec<_>, _>>()?;
+        let has_room = ids.len() < CONDITIONAL_CATEGORIES_MAX || id.is_some_and(|id| ids.contains(&id));
+        if !has_room {
+            let message = format!("{CONDITIONAL_CATEGORIES_MAX} categories have a condition already: remove one");
+            check.wrong("/condition", "TOO_MANY", message.as_str());
+        }
+        Ok(())
+    })
+    .await
+}
+
+/// A product that is named twice keeps its first place.
+fn distinct(ids: Vec<DocumentId<Product>>) -> Vec<DocumentId<Product>> {
+    let mut seen = BTreeSet::new();
+    ids.into_iter().filter(|id| seen.insert(id.uid())).collect()
 }
 
 /// Checks scheduled changes and sorts them by time.

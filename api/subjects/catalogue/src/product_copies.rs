@@ -35,7 +35,7 @@ use crate::{product_view::ProductView, products::PATH};
 /// The highest number that is appended to a code.
 const COPIES_MAX: usize = 1_000;
 /// The fields that a copy does not inherit as they are.
-const NOT_COPIED: [&str; 5] = ["slug", "status", "external_id", "variants", "paused_variants"];
+const NOT_COPIED: [&str; 6] = ["slug", "status", "external_id", "variants", "paused_variants", "matched_category_ids"];
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![

@@ -130,6 +130,12 @@ fn listed(
         {
             return Ok(None);
         }
+        // The list for all statuses has only the products that name the category.
+        (None, Some(_))
+            if statuses.is_empty() && rows.document_ids::<Product>(Product::MATCHED, None, false).next().is_some() =>
+        {
+            return Ok(None);
+        }
         (None, category) => {
             let key = Product::listed(statuses.first().copied(), *category);
             Box::new(rows.document_ids::<Product>(key, after, newest_first))

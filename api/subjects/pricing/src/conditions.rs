@@ -129,7 +129,7 @@ struct ConditionTrialRequest {
     /// One on personal data also needs `customers:read`, and a role that sees contacts.
     #[schemars(length(max = CONDITION_CHARS_MAX), transform = form::example("address.country == 'GB'"))]
     condition: String,
-    /// Decides its variables, and whether one line or all must match. A `SURCHARGE` cannot be tried.
+    /// Decides its variables, and whether one line or all must match. `SURCHARGE` and `CATEGORY` cannot be tried.
     place: ConditionPlace,
     /// A cart to try instead of orders.
     cart_id: Option<GivenId<DocumentId<Cart>>>,
@@ -190,7 +190,7 @@ async fn try_condition(mut call: Call) -> ApiResult<Reply> {
     let place = given.place;
     let first_id = |time: Timestamp| Uid::new(time.ms(), 0, 0).0;
     let mut check = Check::default();
-    if place == ConditionPlace::Surcharge {
+    if matches!(place, ConditionPlace::Surcharge | ConditionPlace::Category) {
         check.wrong("/place", "INVALID", "must be the place of a condition");
     }
     let cart = check.value("/cart_id", given.cart_id);

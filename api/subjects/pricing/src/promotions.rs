@@ -148,7 +148,7 @@ impl CatalogueTree for StoredTree<'_> {
     fn categories_of(&self, sku: SkuId) -> Vec<Uid> {
         let id = self.or_default(self.rows.product_of(sku));
         let product = id.and_then(|id| self.or_default(self.rows.content::<Product>(id.uid())));
-        product.map_or_else(Vec::new, |product| self.or_default(self.rows.with_ancestors(&product.category_ids)))
+        product.map_or_else(Vec::new, |product| self.or_default(self.rows.with_ancestors(&product.all_categories())))
     }
 
     fn path_of(&self, category: Uid) -> Vec<Uid> {

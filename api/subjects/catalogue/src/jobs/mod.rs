@@ -1,5 +1,6 @@
-//! Work of the leader: it advances the oldest running bulk change, one step at a time, and records prices.
+//! Work of the leader: it advances the oldest running bulk change, fills categories, and records prices.
 
+mod category_matches;
 mod guest_rules;
 mod price_history;
 mod price_replay;
@@ -30,6 +31,12 @@ const STEP_TIMEOUT: Duration = Duration::from_secs(10);
 pub fn start(api: &ApiState) {
     let state = api.clone();
     api.shop.start_job("bulk changes", move |_| work(state.clone()));
+
+    let state = api.clone();
+    api.shop.start_job("category matches", move |job| {
+        let api = state.clone();
+        async move { category_matches::follow(api, job).await.map_err(|problem| problem.detail.to_string()) }
+    });
 
     let state = api.clone();
     api.shop.start_job("price history", move |job| {

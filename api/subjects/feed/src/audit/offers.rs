@@ -126,7 +126,7 @@ fn of_level(call: &Call, rows: &ReadView, level: &str) -> ApiResult<Vec<AuditOff
 /// Returns the categories that a document is directly in.
 fn categories_of(kind: u16, body: &str) -> ApiResult<Vec<DocumentId<Category>>> {
     Ok(if kind == Product::KIND.number {
-        parse::<Product>(body)?.category_ids
+        parse::<Product>(body)?.all_categories()
     } else if kind == Category::KIND.number {
         parse::<Category>(body)?.parent_id.into_iter().collect()
     } else {

@@ -233,8 +233,8 @@ fn require_goods_in_scope(call: &Call, rows: &ReadView, goods: WantedGoods) -> A
     };
     let product = product.map_or(Ok(None), |id| rows.content::<Product>(id))?;
     let chosen = goods.category.filter(|_| goods.sku.is_none() && goods.product.is_none());
-    let categories = product.as_ref().map_or(chosen.as_slice(), |product| product.category_ids.as_slice());
-    let is_below = rows.with_ancestors(categories)?.iter().any(|id| scope.contains(id));
+    let categories = product.as_ref().map_or_else(|| Vec::from_iter(chosen), Product::all_categories);
+    let is_below = rows.with_ancestors(&categories)?.iter().any(|id| scope.contains(id));
     // A category above the scope has the sales of the scope.
     let above = rows.with_ancestors(&scope.iter().map(|id| DocumentId::<Category>::from(*id)).collect::<Vec<_>>())?;
     if is_below || chosen.is_some_and(|id| above.contains(&id.uid())) {

@@ -224,8 +224,9 @@ impl<'a> SkuPlaces<'a> {
         }
         let id = self.rows.product_of(sku)?.or(self.rows.former_product_of(sku)?).map(PrefixedId::uid);
         let product = id.map_or(Ok(None), |id| self.rows.content::<Product>(id))?;
-        let category = product.as_ref().and_then(|product| product.category_ids.first()).map(|first| first.uid());
-        let others = product.as_ref().and_then(|product| product.category_ids.get(1..)).filter(|ids| !ids.is_empty());
+        let categories = product.as_ref().map(Product::all_categories).unwrap_or_default();
+        let category = categories.first().map(|first| first.uid());
+        let others = categories.get(1..).filter(|ids| !ids.is_empty());
         let other_categories = others.map(|ids| ids.iter().map(|id| id.uid()).collect());
         let mut place = SkuPlace {
             product: id.filter(|_| product.is_some()),
