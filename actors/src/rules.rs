@@ -28,7 +28,7 @@ use agora_domain::{
     },
     shop::{
         CheckoutSettings, ConsoleSettings, ConsumerRules, FrontEnd, GeneralSettings, LanguageFile, OfferedLanguages,
-        OpeningSettings, Rounding, ShopCss, ShopScript, WebRules,
+        OpeningSettings, Rounding, ShopCss, ShopLanguage, ShopScript, TranslatedNames, WebRules,
     },
     sku::LocationId,
     stock::{Location, SkuPolicies, SkuPolicy, StockSettings},
@@ -63,6 +63,7 @@ const RULE_KINDS: &[u16] = &[
     FrontEnd::KIND.number,
     ShopScript::KIND.number,
     ShopCss::KIND.number,
+    TranslatedNames::KIND.number,
     CustomerLevels::KIND.number,
     CommissionSettings::KIND.number,
     StockSettings::KIND.number,
@@ -101,6 +102,7 @@ pub struct ShopRules {
     pub(crate) provider_accounts: BTreeMap<Uid, Arc<ProviderAccount>>,
     pub is_set_up: bool,
     pub languages: OfferedLanguages,
+    names: BTreeMap<Uid, Arc<TranslatedNames>>,
     /// Built for the first list that is shown, so that orders never wait for it.
     unit_prices: Arc<OnceLock<UnitPrices>>,
 }
@@ -110,6 +112,11 @@ impl ShopRules {
     pub fn extended(&self, coupon: Coupon) -> Coupon {
         let batch = self.pricing.set().batches.get(&coupon.batch_id.uid());
         coupon.extended_by(batch.map(Arc::as_ref))
+    }
+
+    pub fn names_in(&self, language: ShopLanguage) -> &TranslatedNames {
+        static NONE: TranslatedNames = TranslatedNames { names: BTreeMap::new() };
+        self.names.get(&TranslatedNames::id_of(language)).map_or(&NONE, Arc::as_ref)
     }
 
     /// The first call reads all price lists, which takes long.
@@ -287,6 +294,7 @@ impl RuleLoader<'_> {
             provider_accounts: self.many(|rules| &rules.provider_accounts)?,
             is_set_up: general.set_up_at.is_some(),
             languages,
+            names: self.many(|rules| &rules.names)?,
             unit_prices: Arc::default(),
         })
     }

@@ -1,7 +1,8 @@
 """Writes countries.json, the address formats of src/country.rs, which the pages load too.
 
 pip download --no-deps google-i18n-address==3.1.1 phonenumbers==9.0.46
-python3 countries.py google_i18n_address-*.whl phonenumbers-*.whl
+apt-get install unicode-cldr-core
+python3 countries.py google_i18n_address-*.whl phonenumbers-*.whl /usr/share/unicode/cldr/common
 """
 
 import importlib
@@ -11,12 +12,14 @@ import sys
 import zipfile
 from pathlib import Path
 from typing import Any
+from xml.etree import ElementTree
 
 CREDITS = [
     "Written by countries.py, which selects, converts and amends:",
     "the address data of Google's libaddressinput (CC BY 4.0, https://creativecommons.org/licenses/by/4.0/),",
     "https://github.com/google/libaddressinput, as copied in google-i18n-address 3.1.1;",
-    "the lengths of numbers in Google's libphonenumber (Apache-2.0), as copied in phonenumbers 9.0.46.",
+    "the lengths of numbers in Google's libphonenumber (Apache-2.0), as copied in phonenumbers 9.0.46;",
+    "further regions from CLDR 41 (© Unicode, Inc., https://www.unicode.org/license.txt).",
 ]
 
 # The default, and parts of Saint Helena that ISO 3166-1 does not list.
@@ -31,6 +34,11 @@ NEW_REGIONS = {
     "ID": [["PD", "Papua Barat Daya"], ["PE", "Papua Pegunungan"], ["PS", "Papua Selatan"], ["PT", "Papua Tengah"]]
 }
 ENGLISH_NAMES = {"CN-15": "Inner Mongolia", "CN-54": "Tibet"}
+# Countries whose post uses no regions, but whose shops may have rules for them, with the language of their names.
+CLDR_LOCALES = (
+    "de-AT en-BE en-BG en-CH cs-CZ de-DE da-DK et-EE fi-FI fr-FR en-GB en-GR hr-HR lt-LT nl-NL en-NZ pl-PL pt-PT ro-RO "
+    "sv-SE sk-SK"
+)
 
 # The only parser of regular expressions in the standard library. It has no type declarations.
 PARSER = importlib.import_module("re._parser")
@@ -100,6 +108,20 @@ def regions(code: str, source: dict[str, str]) -> list[list[str]]:
     return found + NEW_REGIONS.get(code, [])
 
 
+def cldr_regions(cldr: Path, code: str, language: str) -> list[list[str]]:
+    groups = ElementTree.parse(cldr / "supplemental/subdivisions.xml").iter("subgroup")
+    parts = {group.attrib["type"]: group.attrib["contains"].split() for group in groups}
+    files = [ElementTree.parse(cldr / f"subdivisions/{tag}.xml") for tag in ("en", language)]
+    names = {one.attrib["type"]: one.text or "" for file in files for one in file.iter("subdivision")}
+    keys = parts[code]
+    # French shops and buyers name departments, which are one level lower.
+    if code == "FR":
+        keys = [part for key in keys for part in parts.get(key, [key])]
+    # Lists are sorted by name, so the word for the kind of region must not come first.
+    extras = r"^(Distrito d[ae]|Região Autónoma da|województwo) |[²³]$"
+    return [[key[2:].upper(), re.sub(extras, "", names[key])] for key in keys if key in names]
+
+
 def country(code: str, source: dict[str, str], phones: Any) -> dict[str, object]:
     listed = regions(code, source)
     required = set(source["require"]) & set("CSZ")
@@ -131,7 +153,7 @@ def country(code: str, source: dict[str, str], phones: Any) -> dict[str, object]
 
 
 def main() -> None:
-    addresses, numbers = sys.argv[1:]
+    addresses, numbers, cldr = sys.argv[1:]
     sys.path.insert(0, numbers)
     phones = importlib.import_module("phonenumbers").PhoneMetadata
     with zipfile.ZipFile(addresses) as wheel:
@@ -139,6 +161,9 @@ def main() -> None:
         by_code = {Path(name).stem.upper(): name for name in files}
         sources = {code: json.loads(wheel.read(name))[code] for code, name in by_code.items()}
     entries = {code: country(code, sources["ZZ"] | one, phones) for code, one in sources.items() if code not in SKIPPED}
+    for locale in CLDR_LOCALES.split():
+        language, code = locale.split("-")
+        entries[code]["regions"] = cldr_regions(Path(cldr), code, language)
     lines = [f'"{code}":{json.dumps(one, ensure_ascii=False, separators=(",", ":"))}' for code, one in entries.items()]
     target = Path(__file__).with_suffix(".json")
     head = '{"credits":' + json.dumps(CREDITS, indent=0) + ',"countries":{\n'

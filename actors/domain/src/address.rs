@@ -1,11 +1,18 @@
 //! A postal address, to which an order is shipped.
 
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use std::borrow::Cow;
 
-/// Stored in the rows of orders, so its fields must never change. Optional fields are empty.
+use schemars::JsonSchema;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+/// Precedes the company in the binary form of `line2`. No request may contain this form feed, and
+/// release 0.8 prints it as a space.
+const COMPANY_MARK: char = '\u{c}';
+
+/// Stored in the rows of orders, so its binary form must never change. Optional fields are empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[schemars(description = "")]
+#[serde(remote = "Self")]
+#[schemars(rename = "Address", description = "")]
 pub struct Address {
     /// The recipient.
     pub name: String,
@@ -18,9 +25,12 @@ pub struct Address {
     pub district: String,
     /// Street, number and the like.
     pub line1: String,
-    /// Street, number and the like.
+    /// Building, floor, room and the like.
     pub line2: String,
     pub postal_code: String,
+    /// The company at which the recipient gets the parcel. Absent without one.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub company: String,
 }
 
 /// A country, optionally one of its regions, and a postcode as it was typed, which may be empty.
@@ -29,5 +39,36 @@ pub type PricedPlace<'a> = (&'a str, Option<&'a str>, &'a str);
 impl Address {
     pub fn place(&self) -> PricedPlace<'_> {
         (&self.country, self.region.as_deref(), &self.postal_code)
+    }
+}
+
+impl Serialize for Address {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        if serializer.is_human_readable() {
+            return Self::serialize(self, serializer);
+        }
+
+        let Self { name, phone, country, region, city, district, line1, line2, postal_code, company } = self;
+        let line2: Cow<'_, str> =
+            if company.is_empty() { line2.into() } else { format!("{line2}{COMPANY_MARK}{company}").into() };
+        (name, phone, country, region, city, district, line1, line2, postal_code).serialize(serializer)
+    }
+}
+
+impl<'de> Deserialize<'de> for Address {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        if deserializer.is_human_readable() {
+            return Self::deserialize(deserializer);
+        }
+
+        let (name, phone, country, region, city, district, line1, line2, postal_code) =
+            Deserialize::deserialize(deserializer)?;
+        let company = String::new();
+        let mut address = Self { name, phone, country, region, city, district, line1, line2, postal_code, company };
+        if let Some(at) = address.line2.trim_end().rfind(COMPANY_MARK) {
+            address.company = address.line2.split_off(at + 1);
+            address.line2.pop();
+        }
+        Ok(address)
     }
 }

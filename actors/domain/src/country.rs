@@ -1,7 +1,7 @@
 //! The formats of addresses and telephone numbers in each country.
 //!
-//! The data is that of Google's libaddressinput and libphonenumber. The pages load the same file, so
-//! that a form requests what the API requires.
+//! The data is that of Google's libaddressinput and libphonenumber, with regions from CLDR. The pages load
+//! the same file, so that a form requests what the API requires.
 
 use std::{collections::BTreeMap, sync::LazyLock};
 

@@ -61,7 +61,7 @@ fn a_mistake_is_reported_with_its_position_and_advice() {
         ("address.country == GB", 20, "in quotes"),
         ("address.country == 'Britain'", 20, "such as 'GB'"),
         ("address.region == 'US-NX'", 19, "such as 'US-NY'"),
-        ("address.region == 'DE-BY'", 19, "use address.postal_code"),
+        ("address.region == 'NO-03'", 19, "use address.postal_code"),
         ("true }} a", 6, "unexpected"),
         ("now.date < '31.01.2027'", 12, "a date"),
         ("'Tea' in line.product.category_ids", 1, "the id of a category"),

@@ -146,7 +146,7 @@ const BUILT_IN: &[(&str, VariableSource, DatumType, VariableGroup, &str)] = {
         ("address.region", Of::Region, Text, Address, "ISO 3166-2, such as US-NY."),
         ("address.postal_code", Of::Postcode, Text, Address, "Its letters and digits, in upper case."),
         ("address.city", Of::City, Text, Street, "As the buyer has typed it."),
-        ("address.street", Of::Street, Text, Street, "Both lines, as the buyer has typed them."),
+        ("address.street", Of::Street, Text, Street, "Both lines and the company, as the buyer has typed them."),
         ("line.sku_id", Of::Sku, Text, Goods, "The id of the SKU."),
         ("line.quantity", Of::Quantity, Integer, Line, "The units of the SKU in all lines."),
         ("line.price_minor", Of::Price, Integer, Line, "One unit before promotions."),

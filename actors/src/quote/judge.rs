@@ -327,9 +327,9 @@ impl<'a> Judge<'a> {
             Of::Country | Of::Region => cart.entered(to.and_then(|to| place_code(variable, to)).map(Datum::text))?,
             Of::Postcode => cart.entered(to.map(|to| Text(normal_postcode(&to.country, &to.postal_code).into())))?,
             Of::City => cart.entered(to.map(|to| Datum::text(&to.city)))?,
-            Of::Street => {
-                cart.entered(to.map(|to| Text(format!("{} {}", to.line1, to.line2).trim().to_owned().into())))?
-            }
+            Of::Street => cart.entered(
+                to.map(|to| Text(format!("{} {} {}", to.line1, to.line2, to.company).trim().to_owned().into())),
+            )?,
 
             Of::Quantity => {
                 Integer(cart.sum(|other| if other.sku == line.sold_as { line.per_bundle.into() } else { 0 }))

@@ -6,7 +6,7 @@ use agora_domain::{
     Order, SkuId, Uid,
     catalogue::{Product, Translation, sku_name},
     order::Part,
-    shop::ShopLanguage,
+    shop::{ShopLanguage, TranslatedNames},
 };
 use agora_storage::Result;
 
@@ -48,16 +48,22 @@ impl ReadView {
     ///
     /// # Errors
     /// Storage errors.
-    pub fn translated_order(&self, order: &Order, language: ShopLanguage) -> Result<Option<Order>> {
+    pub fn translated_order(
+        &self,
+        order: &Order,
+        language: ShopLanguage,
+        names: &TranslatedNames,
+    ) -> Result<Option<Order>> {
         let has_fields = order.fields().is_some();
-        if !has_fields && !self.has_translations(language)? {
+        let has_names = !names.names.is_empty() && order.bill().is_some();
+        if !has_fields && !has_names && !self.has_translations(language)? {
             return Ok(None);
         }
         let mut lines = order.lines.to_vec();
         for line in &mut lines {
             self.translate_name(line.sku, &mut line.name, language)?;
         }
-        if !has_fields && lines[..] == order.lines[..] {
+        if !has_fields && !has_names && lines[..] == order.lines[..] {
             return Ok(None);
         }
 
@@ -65,6 +71,11 @@ impl ReadView {
         if let Some((_, Part::Fields(values))) = shown.parts.iter_mut().rfind(|(_, part)| part.as_fields().is_some()) {
             let fields = self.own_fields()?;
             Arc::make_mut(values).all_mut().for_each(|entry| entry.translate(&fields, language.tag()));
+        }
+        for (_, part) in shown.parts.iter_mut().filter(|_| has_names) {
+            if let Part::Bill(bill) = part {
+                names.translate_bill(Arc::make_mut(bill));
+            }
         }
         Ok(Some(shown))
     }

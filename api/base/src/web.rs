@@ -27,16 +27,16 @@ const GZIP_HEADER: [u8; 10] = [0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff];
 static SPARE_FAST_ENCODER: Mutex<Option<DeflateEncoder<Vec<u8>>>> = Mutex::new(None);
 
 /// Browsers may load and connect to nothing but this node, and no other site may embed a page.
-/// `console/tools/serve.mjs` sends the same policy.
-const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; font-src 'self'; \
-                      connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
+/// `console/tools/serve.mjs` sends the same policy. Only the console needs `data:`, to convert an SVG logo.
+const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; \
+                      font-src 'self'; connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
 
 /// Returns the policy of the storefront. The bridge that opens the payment sheet in WeChat's browser
 /// calls the app by loading these schemes into hidden frames. They reach no server.
 ///
 /// A page that `confirms_payouts` may also load WeChat's JS-SDK.
 pub fn storefront_policy(cdn: Option<&str>, confirms_payouts: bool) -> HeaderValue {
-    let mut policy = format!("{POLICY}; frame-src weixin: weixinping: weixinpreinject:");
+    let mut policy = format!("{POLICY}; frame-src weixin: weixinping: weixinpreinject:").replace(" data:", "");
     if let Some(cdn) = cdn {
         policy = policy.replace("img-src 'self'", &format!("img-src 'self' {cdn}"));
     }
@@ -265,8 +265,16 @@ pub fn shop_address(headers: &HeaderMap) -> Option<String> {
     let host = headers.get(HOST)?.to_str().ok()?;
     let is_valid = (1..=HOST_BYTES_MAX).contains(&host.len())
         && host.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-.:[]_".contains(&byte));
-    let is_secure = headers.get("x-forwarded-proto").is_some_and(|scheme| scheme == "https");
-    is_valid.then(|| format!("{}://{host}", if is_secure { "https" } else { "http" }))
+    is_valid.then(|| format!("{}://{host}", if is_https(headers) { "https" } else { "http" }))
+}
+
+fn is_https(headers: &HeaderMap) -> bool {
+    headers.get("x-forwarded-proto").is_some_and(|scheme| scheme == "https")
+}
+
+/// Adds `Secure` to a value of `Set-Cookie`, if the request with these headers has used HTTPS.
+pub fn secured(headers: &HeaderMap, cookie: String) -> String {
+    if is_https(headers) { cookie + "; Secure" } else { cookie }
 }
 
 #[cfg(test)]

@@ -156,7 +156,8 @@ fn postal_address(party: &InvoiceParty) -> String {
         postcode = &address.postal_code;
         city = &address.city;
         region = address.region.as_deref().unwrap_or_default();
-        lines = vec![address.line1.as_str(), address.line2.as_str(), address.district.as_str()];
+        lines =
+            vec![address.line1.as_str(), address.line2.as_str(), address.company.as_str(), address.district.as_str()];
     } else if let Some(at) = lines.iter().rposition(|line| postcode_and_city(line, &party.country).is_some()) {
         (postcode, city) = postcode_and_city(lines.remove(at), &party.country).unwrap_or_default();
     }

@@ -10,7 +10,7 @@ export async function look(tour) {
     ...presets[0].look,
     announcement: { label: { default: 'The spring harvest is here', 'zh-CN': '春茶上市' }, link: '/search' },
     header_menu: [{ link: categories.data[0].id }],
-    contact: { email: 'hello@tea.example' },
+    contact: { email: 'hello@tea.example', form: true },
   };
   const preview = await tour.send('previewLook', draft, { query: { path: '/?lang=en' } });
   preview.response.html = `${preview.response.html.slice(0, 60)}…`;

@@ -30,6 +30,15 @@ export async function pages(tour) {
   await tour.call('replaceShopWords', { texts: { Cart: 'Einkaufskorb' } });
   await tour.call('getShopWords');
   await tour.call('listStorefrontTexts');
+  await tour.call('replaceTranslatedNames', { names: { 'Standard delivery': 'Standardversand' } });
+  await tour.call('getTranslatedNames');
+
+  await tour.call('sendEnquiry', { name: 'Ada King', email: 'ada@example.com', text: 'Do you ship to Norway?' }, { key: '' });
+  tour.ids.enquiry_id = (await tour.call('listEnquiries', undefined, { query: { open: 1, limit: 1 } })).data[0].id;
+  await tour.call('closeEnquiry');
+  await tour.call('reopenEnquiry');
+  await tour.call('getEnquiry');
+  await tour.call('deleteEnquiry');
 
   tour.ids.tag = 'nl';
   await tour.call('uploadLanguage', {

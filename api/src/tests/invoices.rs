@@ -510,3 +510,19 @@ async fn a_dispute_that_is_lost_before_the_shipment_is_credited_and_invoiced_aga
     assert_eq!(amounts, [4_972, 2_000, 2_972, 4_972]);
     shop.assert_books_equal(&papers).await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_the_company_of_the_billing_data_is_the_buyer() {
+    let shop = Seller::start().await;
+    shop.bench.write(settings(json!({}))).await.expect(200);
+    let office = json!({"name": "Ada", "company": "Büro AG", "country": "DE", "line1": "Weg 1"});
+    for (fields, expected) in [
+        (json!({"address": office}), json!([null, "Büro AG"])),
+        (json!({"address": office, "billing": {"company": "Büro AG"}}), json!(["Büro AG", "Weg 1"])),
+        (json!({"billing": {"address": office}}), json!(["Büro AG", "Weg 1"])),
+    ] {
+        let no = shop.buy(fields).await;
+        let buyer = shop.papers(&no, 1).await.remove(0)["buyer"].take();
+        assert_eq!(json!([buyer["company"], buyer["address_lines"][0]]), expected);
+    }
+}

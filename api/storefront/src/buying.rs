@@ -34,6 +34,7 @@ pub enum BuyingPage {
     Account,
     Agent,
     Withdrawal,
+    Contact,
     /// Reports a purchase to the merchant's scripts, which must not run on the page of the order.
     Thanks,
 }
@@ -46,6 +47,7 @@ pub fn page(visit: &Visit, which: BuyingPage, rows: &StoreRows) -> ApiResult<(Pa
         BuyingPage::Order => ("order", visit.say("Your order")),
         BuyingPage::Account => ("account", visit.say("Your account")),
         BuyingPage::Agent => ("agent", visit.say("Agent portal")),
+        BuyingPage::Contact => ("contact", visit.say("Contact us")),
         BuyingPage::Withdrawal => ("withdrawal", visit.say("Withdraw from contract here")),
     };
     let rules = &rows.offers.rules;

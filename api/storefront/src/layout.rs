@@ -211,6 +211,7 @@ fn body_attributes(visit: &Visit, shop: &ShopFrame) -> Variable {
     let locale = visit.texts.facts.region(&visit.offered.country).map(|region| &region.locale);
     let tag = html! {
         body data-currency=[shop.currency] data-locale=[locale] data-texts={ "v=" (visit.languages.version) }
+            data-imports=(assets::module_address("*"))
             data-typeface=[look.map(|look| look.typeface.as_str())]
             data-corners=[look.map(|look| look.corners.as_str())] data-tiles=[look.map(|look| look.tiles.as_str())]
             data-header=[look.map(|look| look.header_layout.as_str())];

@@ -142,6 +142,8 @@ static KINDS: &[DocumentRules] = &[
 
 /// Number of products that are shown below another one.
 const RELATED_MAX: usize = 4;
+/// Number of products that are suggested while a buyer types.
+const SUGGESTED_MAX: usize = 5;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum StorePage {
@@ -164,7 +166,7 @@ enum StorePage {
 /// Longer paths that no route has are counted under this template, too.
 const ANY_PAGE: &str = "/{page}";
 /// Path templates of the storefront. The metrics count requests under them.
-const PAGES: [(&str, StorePage); 18] = [
+const PAGES: [(&str, StorePage); 19] = [
     ("/", StorePage::Home),
     ("/c/{category}", StorePage::Category),
     ("/p/{slug}", StorePage::Product),
@@ -177,6 +179,7 @@ const PAGES: [(&str, StorePage); 18] = [
     ("/account", StorePage::Buying(BuyingPage::Account)),
     ("/agent", StorePage::Buying(BuyingPage::Agent)),
     ("/withdraw", StorePage::Buying(BuyingPage::Withdrawal)),
+    ("/contact", StorePage::Buying(BuyingPage::Contact)),
     ("/sitemap.xml", StorePage::Sitemap),
     ("/robots.txt", StorePage::Robots),
     (status::PATH, StorePage::Status),
@@ -400,8 +403,11 @@ fn make_or_gate(
     rows: &StoreRows,
     is_wrong: bool,
 ) -> ApiResult<Response> {
-    let is_unused = kind == StorePage::Buying(BuyingPage::Withdrawal)
-        && rows.view().last_withdrawal_right(&rows.offers.rules)?.is_none();
+    let is_unused = match kind {
+        StorePage::Buying(BuyingPage::Withdrawal) => rows.view().last_withdrawal_right(&rows.offers.rules)?.is_none(),
+        StorePage::Buying(BuyingPage::Contact) => rows.look.as_ref().is_none_or(|look| !look.content.contact.form),
+        _ => false,
+    };
     let kind = if is_unused { StorePage::Nowhere } else { kind };
 
     let opening = &rows.offers.rules.opening;
@@ -420,6 +426,7 @@ fn make_or_gate(
             | BuyingPage::Thanks
             | BuyingPage::Account
             | BuyingPage::Agent
+            | BuyingPage::Contact
             | BuyingPage::Withdrawal),
         ) => {
             let (head, main) = buying::page(visit, which, rows)?;
@@ -588,6 +595,10 @@ fn search(
 ) -> ApiResult<Shown> {
     let text: String = visit.parameter("q").unwrap_or_default().trim().chars().take(SEARCH_CHARS_MAX).collect();
     let choice = ListChoice::of(visit, &text, false, rows.offers.pricing.currency());
+    if visit.parameter("suggest").is_some() {
+        let found = find(api, rows, None, choice.search_after(None, SUGGESTED_MAX))?;
+        return Ok(page(lists::suggestions(visit, shop, &text, &found.page)));
+    }
     let found = find(api, rows, None, choice.search(visit, after))?;
     Ok(page(lists::search(visit, shop, &choice, found.is_exact, &found.page)))
 }

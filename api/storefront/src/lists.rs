@@ -63,6 +63,22 @@ fn counted(visit: &Visit, count: usize) -> String {
     visit.fill("{n} product|{n} products", &[("n", &count)])
 }
 
+/// The content of this page is the list below the search field.
+pub fn suggestions(visit: &Visit, shop: &ShopFrame, text: &str, page: &TilePage) -> (PageHead, Markup) {
+    let wanted = text.to_lowercase();
+    let matching = shop.categories.iter().filter(|category| category.name.to_lowercase().contains(&wanted));
+    let counted = counted(visit, page.count.unwrap_or(0));
+    let variables = context! {
+        categories => category_links(visit, &Vec::from_iter(matching.cloned()), None),
+        tiles => shelf(visit, shop, &page.tiles),
+        found => &counted,
+        results_url => visit.link("/search", &[("q", text)]),
+    };
+
+    let head = PageHead { is_listed: false, news: counted, ..PageHead::new("/search", text) };
+    (head, shop.render(visit, "suggestions.html", variables))
+}
+
 pub fn search(
     visit: &Visit,
     shop: &ShopFrame,

@@ -111,10 +111,11 @@ impl OwnFrame {
 fn contact_columns(visit: &Visit, contact: &LookContact) -> Markup {
     let texts = [&contact.address, &contact.hours].map(|text| text_in(text.as_ref(), visit.language));
     html! {
-        @if contact.email.is_some() || contact.phone.is_some() || texts.iter().any(Option::is_some) {
+        @if contact.form || contact.email.is_some() || contact.phone.is_some() || texts.iter().any(Option::is_some) {
             div.foot-contact {
                 h2 { (visit.say("Contact us")) }
                 ul {
+                    @if contact.form { li { a href=(visit.link("/contact", &[])) { (visit.say("Write to us")) } } }
                     @if let Some(email) = &contact.email {
                         li { a href={ "mailto:" (encoded(email).replace("%40", "@")) } { (email) } }
                     }

@@ -1,7 +1,7 @@
 //! The page of a product: pictures, variants with price and stock, description and properties.
 //!
-//! Choosing a variant or a picture is a link to the same page with a parameter. `shop.js` replaces the
-//! page's content without loading the rest again, so the page works the same with and without it.
+//! Choosing a variant or a picture is a link to the same page with a parameter. Scripts do both
+//! without loading the page again, and it also works without them.
 
 use agora_actors::ShopRules;
 use agora_api_base::response::price::price_text;
@@ -129,10 +129,11 @@ fn properties(visit: &Visit, shop: &ShopFrame, product: &ShownProduct, of_varian
         date.text = visit.texts.local_day(&date.text);
     }
 
-    let attributes = product.content.attributes.iter().map(|(name, value)| (name, value, None::<Variable>));
-    let fields = fields
-        .iter()
-        .map(|one| (&one.label, &one.text, (one.kind == FieldType::Picture).then(|| field(one.kind, &one.value))));
+    let attributes =
+        product.content.attributes.iter().map(|(name, value)| (attribute_name(visit, name), value, None::<Variable>));
+    let fields = fields.iter().map(|one| {
+        (one.label.as_str(), &one.text, (one.kind == FieldType::Picture).then(|| field(one.kind, &one.value)))
+    });
     attributes.chain(fields).map(|(name, value, picture)| context! { name, value, picture }).collect()
 }
 
@@ -232,6 +233,18 @@ fn availability(product: &ShownProduct) -> &'static str {
         ShownAvailability::Backorder => "BackOrder",
         ShownAvailability::Presale => "PreOrder",
         ShownAvailability::SoldOut | ShownAvailability::NotForSale => "OutOfStock",
+    }
+}
+
+/// Translates the names that imports give to attributes.
+fn attribute_name<'a>(visit: &'a Visit, name: &'a str) -> &'a str {
+    match name {
+        "Vendor" => visit.say("Vendor"),
+        "Brand" => visit.say("Brand"),
+        "Type" => visit.say("Type"),
+        "Product Category" | "Product category" => visit.say("Product category"),
+        "Weight" => visit.say("Weight"),
+        _ => name,
     }
 }
 

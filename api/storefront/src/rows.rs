@@ -29,7 +29,7 @@ use agora_domain::{
     invoices::InvoiceSettings,
     order::PaymentMethod,
     payments::{AccountOptions, PaymentScene, ProviderAccount},
-    shop::{GeneralSettings, ShopLanguage},
+    shop::{GeneralSettings, ShopLanguage, TranslatedNames},
 };
 use agora_views::ViewExtent;
 use schemars::JsonSchema;
@@ -304,6 +304,10 @@ impl StoreRows {
 
     pub fn translation(&self, object: Uid) -> ApiResult<Option<Translation>> {
         Ok(self.translated.map_or(Ok(None), |language| self.rows.translation(object, language))?)
+    }
+
+    pub fn names(&self) -> &TranslatedNames {
+        self.offers.rules.names_in(self.language)
     }
 
     pub fn view(&self) -> &ReadView {
@@ -637,6 +641,9 @@ impl StoreRows {
     pub fn explain(&self, product: &mut ShownProduct, is_wanted: impl Fn(SkuId) -> bool) -> ApiResult<()> {
         for variant in product.variants.iter_mut().filter(|one| one.is_for_sale && is_wanted(one.sku_id)) {
             variant.offer = self.explained(variant)?;
+            for name in variant.offer.included.iter_mut().chain(&mut variant.offer.further) {
+                self.names().translate(name);
+            }
             if let Some(basis) = &variant.basis {
                 self.offers.compare(&self.rows, basis, variant.price, &mut variant.offer)?;
             }

@@ -7,7 +7,7 @@ use agora_domain::{
     catalogue::{Product, WithdrawalException},
     fields::OwnField,
     id::PrefixedId,
-    pricing::{BillPresale, DeliveryDays, FlashSale, MissedBalance, RuleSet, RuleStatus, ShippingMethod},
+    pricing::{BillPresale, DeliveryDays, FlashSale, MissedBalance, RuleStatus, ShippingMethod},
 };
 use maud::{Markup, html};
 
@@ -74,7 +74,7 @@ pub fn facts(
     let methods = set.shipping_methods.values().filter(|method| method.status == RuleStatus::Active);
     let methods = methods.filter(|_| !variant.handling.needs_no_shipping);
     let deliveries =
-        methods.filter_map(|one| delivery(visit, shop, set, one, delivery_days(set, one, product, variant)));
+        methods.filter_map(|one| delivery(visit, shop, rules, one, delivery_days(set, one, product, variant)));
     facts.extend(deliveries.take(LISTED_MAX));
     if variant.is_presale
         && set.shipping_methods.values().any(|one| delivery_days(set, one, product, variant).is_some())
@@ -151,10 +151,11 @@ fn presale(visit: &Visit, shop: &ShopFrame, variant: &ShownVariant, payments: Bi
 fn delivery(
     visit: &Visit,
     shop: &ShopFrame,
-    set: &RuleSet,
+    rules: &ShopRules,
     method: &ShippingMethod,
     days: Option<DeliveryDays>,
 ) -> Option<Markup> {
+    let set = rules.pricing.set();
     let template = set.shipping_templates.get(&method.template_id.uid())?;
     let zone = template.zone(&set.trade.country, None, "")?;
     let text = |minor| price_text(Money::new(minor, template.currency), shop.currency, visit.formats);
@@ -173,5 +174,9 @@ fn delivery(
             visit.fill("Delivery in {min}–{max} working days", &[("min", &min), ("max", &max)])
         }
     });
-    Some(fact("truck", &method.name, &Vec::from_iter(time.into_iter().chain([note])).join(" · ")))
+    Some(fact(
+        "truck",
+        rules.names_in(visit.language).of(&method.name),
+        &Vec::from_iter(time.into_iter().chain([note])).join(" · "),
+    ))
 }

@@ -9,7 +9,11 @@ use std::{
     sync::{Arc, OnceLock},
 };
 
-use agora_api_base::{request::query::Query, response::time::ShopZone, web::shop_address};
+use agora_api_base::{
+    request::query::Query,
+    response::time::ShopZone,
+    web::{secured, shop_address},
+};
 use agora_domain::{
     Uid,
     shop::{OfferedLanguages, ShopLanguage, ShopScript, WebLink},
@@ -35,6 +39,7 @@ const PARAMETERS: &[&str] = &[
     "sku",
     "picture",
     "next",
+    "suggest",
 ];
 
 pub struct Visit {
@@ -108,8 +113,7 @@ impl Visit {
 
     /// Returns the value of `Set-Cookie` for a pair `name=value`.
     pub fn cookie(&self, pair: &str, age_s: u64) -> String {
-        let secure = if self.origin.starts_with("https:") { "; Secure" } else { "" };
-        format!("{pair}; Path=/; Max-Age={age_s}; HttpOnly; SameSite=Lax{secure}")
+        secured(&self.headers, format!("{pair}; Path=/; Max-Age={age_s}; HttpOnly; SameSite=Lax"))
     }
 
     /// Returns the language in the form of the parameter `lang`, if the address names it.

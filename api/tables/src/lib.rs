@@ -101,9 +101,10 @@ pub const ADDRESS_COLUMNS: &[TableColumn] = &[
     TableColumn::text("postal_code"),
 ];
 
-/// Returns the cells of an address, in the order of [`ADDRESS_COLUMNS`].
+/// Returns the cells of an address, in the order of [`ADDRESS_COLUMNS`]. Files have the company at
+/// their end, because programs read the older columns by position.
 pub fn address_cells(address: Address) -> [String; 9] {
-    let Address { name, phone, country, region, city, district, line1, line2, postal_code } = address;
+    let Address { name, phone, country, region, city, district, line1, line2, postal_code, company: _ } = address;
     [name, phone, country, region.unwrap_or_default(), city, district, line1, line2, postal_code]
 }
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use agora_client::Client;
+use http::Method;
 use serde_json::{Value, json};
 
 use super::goods::upload;
@@ -104,8 +105,7 @@ pub async fn create(client: &Client, categories: &BTreeMap<&str, String>) -> any
         json!({"kind": "PRODUCTS", "category_id": ware, "limit": 4, "heading": text("For the tea table", "茶席之上")}),
         json!({"kind": "CATEGORIES", "category_ids": [tea, ware, gifts]}),
     ];
-    let contact =
-        json!({"email": "hello@example.com", "address": text("1 Example Road, Hangzhou", "杭州市示例路 1 号")});
+    let contact = json!({"form": true, "email": "hello@example.com", "address": text("1 Example Road, Hangzhou", "杭州市示例路 1 号")});
     let look = json!({
         "logo": logo, "icon": icon, "typeface": "BOOK",
         "colours": {"accent": "#9a3f1c", "background": "#f7f0e3", "header": "#23392c"},
@@ -114,6 +114,11 @@ pub async fn create(client: &Client, categories: &BTreeMap<&str, String>) -> any
         "footer_text": text("A demo shop: nothing here is for sale.", "演示店铺，商品均不出售。"),
     });
     client.put("/api/v2/config/look", "demo-look", &look).await?;
+
+    let text = "Can you pack twelve tins of the black tea as gifts?\nWe would need them by the end of the month.";
+    let enquiry = json!({"name": "Guest buyer", "email": "guest@example.com", "text": text});
+    // Another node may not know yet that the form is on, and the demo works without the message.
+    client.send(Method::POST, "/api/v2/enquiries", None, Some(&enquiry)).await?;
 
     let files = json!({
         "theme.json": include_str!("theme/theme.json"),

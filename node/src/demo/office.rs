@@ -35,6 +35,7 @@ pub async fn create(client: &Client, customers: &[String], skus: &[(String, Stri
         (TEAHOUSE, json!({"company": "Demo Teahouse Ltd", "fapiao": fapiao})),
     ] {
         let (key, mut order) = (format!("demo-invoiced-{at}"), order_of(at));
+        order["address"]["company"] = billing["company"].clone();
         order["billing"] = billing;
         let placed = client.post("/api/v2/orders", &key, &order).await?;
         take_steps(client, &key, &placed.id()?, 2_000 + at, &["pay", "ship"]).await?;

@@ -89,6 +89,17 @@ pub async fn configure(client: &Client) -> anyhow::Result<()> {
         let template = create(client, "shipping-templates", &template).await?;
         create(client, "shipping-methods", &json!({"code": code, "name": name, "template_id": template})).await?;
     }
+
+    let english = json!({"names": {"RESELLER": "Reseller", "DISTRIBUTOR": "Distributor"}});
+    client.put("/api/v2/words/en/names", "demo-names-en", &english).await?;
+    let chinese = json!({"names": {
+        "Standard delivery": "标准配送", "Express delivery": "加急配送", "Silver": "银卡", "Gold": "金卡",
+        "RESELLER": "分销商", "DISTRIBUTOR": "总代理", "¥50 off every ¥500": "每满 ¥500 减 ¥50",
+        "15% off gifts": "礼品 85 折", "5% off teaware for members": "会员茶具 95 折", "Welcome coupon": "新人券",
+        "Teaware, three for two": "茶具买二送一", "Two glasses for ¥59": "两只玻璃杯 ¥59",
+        "¥100 deposit counts as ¥150": "定金 ¥100 抵 ¥150",
+    }});
+    client.put("/api/v2/words/zh-CN/names", "demo-names-zh", &chinese).await?;
     Ok(())
 }
 

@@ -112,6 +112,7 @@ fn address() -> Part {
         district: "西湖".into(),
         line1: "Street 1".into(),
         line2: "Floor 2".into(),
+        company: String::new(),
         postal_code: "310000".into(),
     }))
 }

@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 use super::{
     interface::{CarrierClient, TrackedParcel, WaybillRequest},
     kuaidi100::{Kuaidi100, company, signature},
-    sf_contact::domestic_phone,
+    sf_contact::{domestic_phone, place_text, with_company},
 };
 use crate::{
     exchange::{Declined, Exchanged, RESPONSE_BYTES_MAX, post_form, send, unexpected_response},
@@ -211,10 +211,9 @@ impl CarrierClient for KuaidiWaybills {
 }
 
 fn contact(address: &Address) -> Value {
-    let place = Address { postal_code: String::new(), ..address.clone() }.lines().join(" ");
     let phone = domestic_phone(&address.phone);
     let kind = if phone.starts_with('1') { "mobile" } else { "tel" };
-    json!({"name": address.name, kind: phone, "printAddr": place})
+    with_company(json!({"name": address.name, kind: phone, "printAddr": place_text(address)}), address)
 }
 
 fn text(value: &Value) -> &str {

@@ -12,9 +12,9 @@ pub fn contact(kind: u8, address: &Address) -> Value {
     let is_official = !province.is_empty() && CITY_ENDINGS.iter().any(|ending| address.city.ends_with(ending));
     let (county, text) = match is_official {
         true => (address.district.as_str(), format!("{} {}", address.line1, address.line2)),
-        false => ("", Address { postal_code: String::new(), ..address.clone() }.lines().join(" ")),
+        false => ("", place_text(address)),
     };
-    json!({
+    let contact = json!({
         "contactType": kind,
         "contact": address.name,
         "tel": domestic_phone(&address.phone),
@@ -23,7 +23,20 @@ pub fn contact(kind: u8, address: &Address) -> Value {
         "city": address.city,
         "county": county,
         "address": text.trim(),
-    })
+    });
+    with_company(contact, address)
+}
+
+/// Returns the place in one line, without the postal code and the company.
+pub fn place_text(address: &Address) -> String {
+    Address { postal_code: String::new(), company: String::new(), ..address.clone() }.lines().join(" ")
+}
+
+pub fn with_company(mut contact: Value, address: &Address) -> Value {
+    if !address.company.is_empty() {
+        contact["company"] = address.company.as_str().into();
+    }
+    contact
 }
 
 /// Returns a number as it is dialled within China. A hyphen stays where it may precede an extension.
@@ -51,6 +64,15 @@ pub fn domestic_phone(typed: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    // gabrielbull/php-ups-api#233
+    #[test]
+    fn the_second_line_is_in_the_address_and_the_company_beside_it() {
+        let [country, line1, line2, company] = ["CN", "西湖路 1", "3 楼", "茶叶公司"].map(str::to_owned);
+        let sent = contact(2, &Address { country, line1, line2, company, ..Address::default() });
+        assert_eq!(sent["address"], "西湖路 1 3 楼");
+        assert_eq!(sent["company"], "茶叶公司");
+    }
 
     #[test]
     fn phone_numbers_lose_the_country_code_and_keep_their_extension() {

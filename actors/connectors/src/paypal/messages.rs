@@ -53,9 +53,11 @@ pub fn new_order(payment: &ProviderPayment, address: Option<&Address>, return_ur
     });
     if let Some(address) = address {
         let state = address.region.as_deref().and_then(|region| region.rsplit('-').next());
+        // PayPal has no field for a company, and takes 300 characters in a line.
+        let line2 = format!("{:.300}", format!("{} {}", address.line2, address.company).trim());
         let parts = [
             ("address_line_1", address.line1.as_str()),
-            ("address_line_2", address.line2.as_str()),
+            ("address_line_2", line2.as_str()),
             ("admin_area_2", address.city.as_str()),
             ("admin_area_1", state.unwrap_or_default()),
             ("postal_code", address.postal_code.as_str()),

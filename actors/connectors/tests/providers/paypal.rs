@@ -86,3 +86,14 @@ async fn forged_events_cause_a_limited_number_of_calls() {
     }
     assert_eq!(setup.fake.requests() - before, 51);
 }
+
+// angelleye/paypal-woocommerce#792, opencart/opencart#711
+#[tokio::test]
+async fn the_second_line_and_the_company_reach_paypal() {
+    let setup = Setup::new(Brand::Paypal);
+    let [country, postal_code, line2, company] = ["US", "10001", "Floor 3", "Tea Inc"].map(str::to_owned);
+    let address = Address { country, region: Some("US-NY".into()), postal_code, line2, company, ..Address::default() };
+
+    let payment = setup.open(ProviderPayment { address: Some(address), ..setup.payment() }).await;
+    assert_eq!(setup.fake.trade(&payment.pay_no).unwrap().address.unwrap()["address_line_2"], "Floor 3 Tea Inc");
+}

@@ -631,6 +631,7 @@ impl DocumentBody for Customer {
             ("manage/tax_exemptions", TERMS_LEVEL),
             ("fields", TERMS_LEVEL),
             ("manage/fields", TERMS_LEVEL),
+            ("save_address/address/company", TERMS_LEVEL),
             ("revoked_index", TERMS_LEVEL),
             ("change_email/revoked_index", TERMS_LEVEL),
             ("set_email/revoked_index", TERMS_LEVEL),

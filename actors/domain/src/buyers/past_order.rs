@@ -10,7 +10,7 @@ use super::past_order_lists::{self, PastOrderTerm};
 use crate::{
     address::Address,
     check::{Check, FieldFault},
-    document::{AUDIT_LEVEL, DocumentBody, DocumentKind, ListKey, NoAction, PersonalData},
+    document::{AUDIT_LEVEL, DocumentBody, DocumentKind, ListKey, NoAction, PersonalData, TERMS_LEVEL},
     form,
     id::AccountId,
     json_text::{currency_text, optional_id},
@@ -191,6 +191,7 @@ fn address_schema(generator: &mut SchemaGenerator) -> Schema {
         fields[name]["default"] = "".into();
         fields[name]["examples"] = [example].into();
     }
+    fields["company"]["examples"] = ["Beispiel GmbH"].into();
     fields["region"]["description"] = "ISO 3166-2 code, or a name.".into();
     fields["region"]["examples"] = ["DE-BE"].into();
     schema
@@ -299,7 +300,7 @@ impl DocumentBody for PastOrder {
         read_permission: Permission::CustomersRead,
         audit_topic: AuditTopic::Orders,
         level: AUDIT_LEVEL,
-        additions: &[],
+        additions: &[("shipping_address/company", TERMS_LEVEL), ("billing_address/company", TERMS_LEVEL)],
         personal_data: Some(&PersonalData {
             owners: "customer_id",
             email: Some("email"),

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::look_colours::LookColours;
 use crate::{
     catalogue::{Category, Product},
-    document::{AUDIT_LEVEL, DocumentBody, DocumentId, DocumentKind, NoAction},
+    document::{AUDIT_LEVEL, DocumentBody, DocumentId, DocumentKind, NoAction, TERMS_LEVEL},
     form,
     media::{MediaFile, MediaType},
     people::{AuditTopic, Permission},
@@ -187,6 +187,9 @@ pub struct LookContact {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(transform = picture_example)]
     pub wechat_picture: Option<String>,
+    /// Whether the shop has a contact form at `/contact`, and takes enquiries.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub form: bool,
 }
 
 /// Pictures are named by their hashes.
@@ -301,7 +304,7 @@ impl DocumentBody for ShopLook {
         read_permission: Permission::CatalogRead,
         audit_topic: AuditTopic::Catalog,
         level: AUDIT_LEVEL,
-        additions: &[],
+        additions: &[("contact/form", TERMS_LEVEL)],
         personal_data: None,
     };
     type Action = NoAction;

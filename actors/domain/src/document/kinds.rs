@@ -44,7 +44,7 @@ use crate::{
     privacy::{Erasure, Redaction},
     shop::{
         AppliedCountry, CheckoutSettings, ConsoleSettings, ConsumerRules, FrontEnd, GeneralSettings, LanguageFile,
-        MaintenancePlan, OpeningSettings, OrderNumbering, QueuePlace, ShopCss, ShopScript, VisitCount,
+        MaintenancePlan, OpeningSettings, OrderNumbering, QueuePlace, ShopCss, ShopScript, TranslatedNames, VisitCount,
     },
     stock::{
         AlertSettings, Location, Reservation, SafetyPolicy, SkuPolicy, StockAlert, StockCheck, StockSettings, Transfer,
@@ -135,6 +135,7 @@ const KINDS: &[DocumentRules] = &[
     DocumentRules::of::<FrontEnd>(),
     DocumentRules::of::<ShopScript>(),
     DocumentRules::of::<ShopCss>(),
+    DocumentRules::of::<TranslatedNames>(),
     DocumentRules::of::<AppliedCountry>(),
     DocumentRules::of::<MaintenancePlan>(),
     DocumentRules::of::<OrderNumbering>(),
@@ -324,9 +325,9 @@ pub fn level_of(kind: &DocumentKind, operation: &DocumentOperation) -> u32 {
             items(field).filter_map(Value::as_str).any(|item| item.starts_with(value.trim_end_matches('*')))
         }
         Some((field, value)) => given[field] == value || items(field).any(|item| item == value),
-        None if name.contains('/') => name
-            .split_once('/')
-            .is_some_and(|(outer, field)| items(outer).chain([&given[outer]]).any(|item| item.get(field).is_some())),
+        None if name.contains('/') => name.split_once('/').is_some_and(|(outer, field)| {
+            items(outer).chain([&given[outer]]).any(|item| item.pointer(&format!("/{field}")).is_some())
+        }),
         // An action without parameters is only its name.
         None => given.get(name).is_some() || given.as_str() == Some(name),
     };

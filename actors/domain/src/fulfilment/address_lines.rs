@@ -10,7 +10,7 @@ use crate::{
 const OTHER_LAYOUT: &str = "%1\n%2\n%D\n%Z %C %S";
 
 impl Address {
-    /// Returns the place as it is written on a parcel within its country.
+    /// Returns the company and the place as they are written on a parcel within its country.
     pub fn lines(&self) -> Vec<String> {
         // Couriers in China read the largest area first, in any script.
         self.lines_in(self.country != "CN" && self.is_latin())
@@ -39,12 +39,13 @@ impl Address {
         });
         // The layouts of city states contain the city.
         let has_city = self.city.len() > 2 && layout.contains(&self.city.to_uppercase());
+        let needs_region = Country::of(&self.country).is_none_or(|country| country.fields.contains('S'));
         let value = |letter: &str| match letter {
             "1" => self.line1.as_str(),
             "2" => self.line2.as_str(),
             "D" => self.district.as_str(),
             "C" if !has_city => self.city.as_str(),
-            "S" => self.region.as_deref().map_or("", |code| region_name(code, is_latin)),
+            "S" if needs_region => self.region.as_deref().map_or("", |code| region_name(code, is_latin)),
             "Z" => self.postal_code.as_str(),
             _ => "",
         };
@@ -59,7 +60,7 @@ impl Address {
             }
             text.split_whitespace().collect::<Vec<_>>().join(" ")
         };
-        layout.lines().map(fill).filter(|line| !line.is_empty()).collect()
+        std::iter::once(self.company.clone()).chain(layout.lines().map(fill)).filter(|line| !line.is_empty()).collect()
     }
 
     /// Returns the official name of the region, if it is in China.
@@ -95,6 +96,7 @@ mod tests {
     fn an_address_has_the_order_of_its_country_and_names_it_only_abroad() {
         for (place, from, written) in [
             (["DE", "", "Berlin", "Weg 1", "10115"], "DE", "Weg 1|10115 Berlin"),
+            (["DE", "DE-BE", "Berlin", "Weg 1", "10115"], "DE", "Weg 1|10115 Berlin"),
             (["US", "US-NY", "Albany", "1 Elm St", "12207"], "DE", "1 Elm St|Albany, NY 12207|UNITED STATES"),
             (["UK", "", "London", "1 Elm St", "EC1Y 8SY"], "GB", "1 Elm St|London|EC1Y 8SY"),
             (["JP", "JP-13", "世田谷区", "若林1-1", "154-0023"], "JP", "154-0023|東京都 世田谷区|若林1-1"),

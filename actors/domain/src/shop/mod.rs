@@ -12,6 +12,7 @@ mod language;
 mod language_file;
 mod link;
 mod maintenance;
+mod names;
 mod opening;
 mod order_numbers;
 mod payment_choice;
@@ -35,6 +36,7 @@ pub use language::{OfferedLanguages, ShopLanguage};
 pub use language_file::LanguageFile;
 pub use link::{KEY_PARAMETERS_MAX, WebLink};
 pub use maintenance::{MaintenanceAction, MaintenancePlan, MaintenanceWindow};
+pub use names::TranslatedNames;
 pub use opening::{OpeningMode, OpeningSettings};
 pub use order_numbers::{
     FIRST_ORDER_NUMBER, NumberingChange, ORDER_NUMBER_START_MAX, ORDER_PREFIX_CHARS_MAX, OrderNumbering, bare_number,

@@ -39,6 +39,7 @@ impl Caller {
             phone: self.shown_phone(address.phone),
             line1: line(address.line1),
             line2: line(address.line2),
+            company: line(address.company),
             postal_code: line(address.postal_code),
             ..address
         }

@@ -182,6 +182,7 @@ enum LimitedAction {
     NewAccount,
     RestockRequest,
     Revocation,
+    Enquiry,
     SmsCode,
     VatCheck,
     RateCall,
@@ -407,6 +408,17 @@ impl RequestLimits {
         self.count_client((client, LimitedAction::Revocation), self.config().new_accounts_per_hour, 1).map(drop)
     }
 
+    /// Counts a message from the contact form.
+    ///
+    /// # Errors
+    /// 429 with the time until the next one is allowed.
+    pub fn count_enquiry(&self, network: Option<IpAddr>) -> ApiResult<()> {
+        const PER_HOUR_MAX: u64 = 5;
+        let Some(client) = network.map(LimitedClient::Address) else { return Ok(()) };
+        let per_hour = self.config().new_accounts_per_hour.min(PER_HOUR_MAX);
+        self.count_client((client, LimitedAction::Enquiry), per_hour, 1).map(drop)
+    }
+
     /// Counts a code by SMS, for which the shop pays.
     ///
     /// # Errors
@@ -496,6 +508,7 @@ impl RequestLimits {
             LimitedAction::InviteGuess => (MINUTE_NS, "unknown invite codes in a minute"),
             LimitedAction::ShopPassword => (MINUTE_NS, "wrong passwords of the shop in a minute"),
             LimitedAction::NewAccount => (60 * MINUTE_NS, "new accounts in an hour"),
+            LimitedAction::Enquiry => (60 * MINUTE_NS, "enquiries in an hour"),
             LimitedAction::Revocation => (60 * MINUTE_NS, "withdrawals from orders in an hour"),
             LimitedAction::RestockRequest => (60 * MINUTE_NS, "requests for sold-out products in an hour"),
             LimitedAction::SmsCode => (60 * MINUTE_NS, "codes by SMS in an hour"),

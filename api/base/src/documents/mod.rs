@@ -43,7 +43,7 @@ use crate::{
     },
     response::{
         page::PageView,
-        problem::{ApiResult, Problem, Success},
+        problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
         text::Text,
         time::Time,
@@ -473,6 +473,14 @@ fn change_of_kind<'a>(
 pub fn show_written<T: DocumentBody>(written: &Written, document: &Document, success: Success) -> ApiResult<Reply> {
     let reply = Reply::json(success, &DocumentView::<T>::new(document, written.index)?);
     Ok(reply.version(document.version).written(written.index, written.replayed))
+}
+
+/// Stores a document with a code, unless another request has already done so.
+pub async fn create_once<T: DocumentBody>(call: &Call, content: &T) -> ApiResult<()> {
+    match write_unkeyed::<T>(call, None, None, DocumentOperation::Create(json_text(content))).await {
+        Err(problem) if problem.code != Code::DuplicateExternalId => Err(problem),
+        Ok(_) | Err(_) => Ok(()),
+    }
 }
 
 /// Writes a document for a request without an idempotency key. Repeating such a request has a new

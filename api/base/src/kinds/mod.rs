@@ -4,6 +4,7 @@ mod alert_routing;
 mod backup_change;
 mod books_check;
 mod channel;
+mod enquiry;
 mod export;
 mod keyring;
 mod notification;
@@ -29,6 +30,7 @@ pub use self::{
     backup_change::BackupChange,
     books_check::{BooksCheck, BooksOutcome, BooksStatus},
     channel::{ChannelAction, ChannelStatus, NotificationChannel},
+    enquiry::{Enquiry, EnquiryAction},
     export::Export,
     keyring::{KeyStage, KeyringKey, KeyringState, SecretCipher},
     notification::{Addressee, Notification, NotificationAction, NotificationStatus, OpsProblem},
@@ -64,6 +66,7 @@ pub(crate) static KINDS: &[DocumentRules] = &[
     DocumentRules::of::<NotificationTemplate>(),
     DocumentRules::of::<MessageRecipient>(),
     DocumentRules::of::<RestockRequest>(),
+    DocumentRules::of::<Enquiry>(),
     DocumentRules::of::<SmsChallenge>(),
     DocumentRules::of::<Roster>(),
     DocumentRules::of::<SalesDrop>(),

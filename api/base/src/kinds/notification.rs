@@ -96,6 +96,7 @@ pub enum OpsProblem {
     ReportExportFailing,
     /// A consumer's withdrawal waits for staff.
     RevocationOpen,
+    EnquiryOpen,
 }
 
 impl OpsProblem {
@@ -104,6 +105,7 @@ impl OpsProblem {
         match self {
             Self::DeadLetter | Self::ReconciliationFailed => Permission::PaymentsRead,
             Self::BooksDiffer | Self::BooksCheckFailed => Permission::PaymentsRead,
+            Self::EnquiryOpen => Permission::CustomersRead,
             Self::CertificateFailing => Permission::ClusterRead,
             Self::ImportFailed => Permission::CatalogWrite,
             Self::WebhookFailing

@@ -127,7 +127,9 @@ impl BillingBody {
             let message = format_args!("must be a VAT id with its country, such as DE123456789");
             check.wrong(format_args!("{at}/vat_id"), "INVALID", message);
         }
-        let address = self.address.and_then(|given| check.read(format_args!("{at}/address"), given));
+        let mut address = self.address.and_then(|given| check.read(format_args!("{at}/address"), given));
+        let company = company.or_else(|| address.as_mut().map(|address| std::mem::take(&mut address.company)));
+        let company = company.filter(|name| !name.is_empty());
         if let Some(address) = address.as_ref().filter(|_| needs_street && !check.has_errors()) {
             let lacks_name = address.name.is_empty() && company.is_none();
             for (field, is_missing) in [("name", lacks_name), ("line1", address.line1.is_empty())] {

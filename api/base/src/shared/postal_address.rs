@@ -35,9 +35,11 @@ pub struct AddressBody {
     district: AddressLine,
     /// Street, number and the like.
     line1: AddressLine,
-    /// Street, number and the like.
+    /// Building, floor, room and the like.
     line2: AddressLine,
     postal_code: AddressLine,
+    /// The company at which the recipient gets the parcel. It changes neither tax nor a consumer's rights.
+    company: AddressLine,
 }
 
 impl AddressBody {
@@ -78,6 +80,7 @@ impl Unchecked for AddressBody {
             line1: line("line1", self.line1),
             line2: line("line2", self.line2),
             postal_code: line("postal_code", plain(self.postal_code)),
+            company: line("company", self.company),
         })
     }
 }

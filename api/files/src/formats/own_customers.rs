@@ -22,8 +22,8 @@ use crate::{
 pub const IMPORTED: [&str; 5] = ["level", "status", "registration", "customer_since", "further_addresses"];
 
 const DISABLED: [(&str, bool); 2] = [("disabled", true), ("active", false)];
-/// In the order of [`address_cells`].
-const PARTS: [AddressPart; 9] = [
+/// In the order of [`address_cells`], then the company.
+const PARTS: [AddressPart; 10] = [
     AddressPart::Name,
     AddressPart::Phone,
     AddressPart::Country,
@@ -33,6 +33,7 @@ const PARTS: [AddressPart; 9] = [
     AddressPart::Line1,
     AddressPart::Line2,
     AddressPart::PostalCode,
+    AddressPart::Company,
 ];
 
 pub struct OwnCustomers {
@@ -103,7 +104,8 @@ impl OwnCustomers {
         let fields = FieldColumns(PARTS.into_iter().map(ColumnField::Shipping).enumerate().collect());
         let mut addresses = Vec::new();
         for address in given {
-            let record = Record { row: place.row, line: place.line, cells: address_cells(address).into() };
+            let parts = address_cells(address.clone()).into_iter().chain([address.company]);
+            let record = Record { row: place.row, line: place.line, cells: parts.collect() };
             let mut row = FieldRow { cells: Cells { columns: &columns, record: &record }, fields: &fields, shelf };
             addresses.extend(row.person().shipping);
         }

@@ -6,6 +6,7 @@ mod checkout;
 mod conditions;
 mod contact_data;
 mod customers;
+mod enquiries;
 mod exports;
 mod field_readers;
 mod filled_carts;
@@ -30,6 +31,7 @@ mod promotion_limits;
 mod restock;
 mod revocations;
 mod shared_addresses;
+mod translated_names;
 mod vat_ids;
 
 use super::{sign_in::with, *};

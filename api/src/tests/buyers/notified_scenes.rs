@@ -3,6 +3,7 @@
 use agora_api_base::{
     documents::own_writes::{accepted, write_once},
     kinds::{Sink, SinkAction, Webhook, WebhookAction},
+    response::schema::merge,
 };
 use agora_domain::{
     Command,
@@ -23,7 +24,7 @@ use super::{
 const CHANNELS: &str = "/api/v2/notification-channels";
 
 /// Prepares a shop that previews its e-mails, and returns a SKU.
-async fn prepare(bench: &Bench, price_minor: i64) -> String {
+pub(super) async fn prepare(bench: &Bench, price_minor: i64) -> String {
     let settings = json!({"public_url": "https://shop.example", "language": "en"});
     bench.write(change("/api/v2/settings", settings).header("if-match", "*")).await.expect(200);
     let methods = json!({"payment_methods": ["balance", "mock", "bank_transfer"], "bank_details": "IBAN DE02 1203"});
@@ -49,7 +50,7 @@ async fn pay(bench: &Bench, order_no: &str) -> String {
 }
 
 /// Waits until `count` messages have been sent, and returns the recipient and the text of the newest.
-async fn newest(bench: &Bench, medium: &str, scene: &str, count: usize) -> (Value, String) {
+pub(super) async fn newest(bench: &Bench, medium: &str, scene: &str, count: usize) -> (Value, String) {
     let path = format!("/api/v2/notifications?status=SENT&medium={medium}&scene={scene}");
     let page = bench.until(&path, |page| page["data"].as_array().unwrap().len() == count).await;
     let whole = bench.send(get(&format!("/api/v2/notifications/{}", text(&page["data"][0]["id"])))).await.expect(200);
@@ -287,4 +288,27 @@ async fn the_mails_about_a_payment_and_a_parcel_have_the_own_fields() {
     bench.write(post(&format!("/api/v2/orders/{order}/ship"), json!({}))).await.expect(200);
     let (_, mail) = newest(&bench, "EMAIL", "order.shipped", 1).await;
     assert!(mail.contains("Card: For Grace"), "{mail}");
+}
+
+// magento/magento2#8313, invoiceninja/invoiceninja#2983
+#[tokio::test(flavor = "multi_thread")]
+async fn the_company_and_the_second_line_go_from_the_address_book_to_order_mail_and_files() {
+    let bench = Bench::with(Mailbox::config()).await;
+    let sku = prepare(&bench, 1_000).await;
+    let (ada, _) = Shopper::customer(&bench, "ada@example.com").await;
+    let save = |fields: Value| post("/api/v2/me/addresses", json!({"address": merge([address(), fields])}));
+    ada.send(save(json!({"line2": "3\u{c}Tea Ltd"}))).await.problem(400, "VALIDATION_FAILED");
+    let saved = ada.send(save(json!({"line2": "Floor 3", "company": " Tea Ltd "}))).await.expect(201);
+
+    ada.put(&sku, 1).await;
+    let order = ada.check_out(json!({"address_id": saved["id"], "payment_provider": "mock"})).await.expect(201);
+    pay(&bench, &text(&order["order_no"])).await;
+    let (_, mail) = newest(&bench, "EMAIL", "order.paid", 1).await;
+    assert!(mail.contains("Tea Ltd") && mail.contains("Floor 3"), "{mail}");
+
+    let of_order = bench.exported_rows("orders", "&details=1").await.remove(0);
+    let of_customer = bench.exported_rows("customers", "").await.remove(0);
+    for shown in [&order["address"], &of_order, &of_customer] {
+        assert_eq!(json!([shown["line2"], shown["company"]]), json!(["Floor 3", "Tea Ltd"]));
+    }
 }

@@ -41,7 +41,8 @@ impl<'a> Marked<'a> {
         [(1, "quixotula"), (2, "zuzulbert")].map(|(number, mark)| {
             let phone = format!("1380013877{number}");
             let address =
-                json!({"name": mark, "phone": phone, "country": "CN", "region": "CN-33", "city": mark, "line1": mark});
+                json!({"name": mark, "phone": phone, "country": "CN", "region": "CN-33", "city": mark, "line1": mark,
+                    "company": mark});
             let own =
                 [("m", mark.to_owned()), ("n", number.to_string()), ("phone", phone), ("address", address.to_string())];
             let values = shop.values.clone().into_iter().chain(own.map(|(name, value)| (name.to_owned(), value)));

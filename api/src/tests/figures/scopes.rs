@@ -117,6 +117,7 @@ const WITHOUT_SALES: &str = "\
     getStorefrontHome listStorefrontCoupons getStorefrontCheckout \
     listStorefrontPages getStorefrontPage listStorefrontProducts getStorefrontProduct getStorefrontShop \
     listStorefrontVariants listPostcodeRates listTranslations getTranslation listWarnings getShopWords listStorefrontTexts \
+    getTranslatedNames \
     listThemes getTheme getThemeFiles getLiveTheme listCheckoutRules getCheckoutRule listConditionVariables \
     getConsoleSettings getFrontEnd getCss listScripts getScript \
     listLanguages getLanguageTemplate getRootFiles createSocketTicket getPausedWork";

@@ -67,7 +67,7 @@ impl<'a> StorefrontCoupons<'a> {
                 && batch.check_claim(*id, customer, now_ms, used).is_ok()
             {
                 let coupon = Coupon::claimed(*id, batch, &promotion.code, batch.code.clone(), customer, now_ms);
-                claimable.push(show(coupon, promotion));
+                claimable.push(show(rows, coupon, promotion));
             }
         }
 
@@ -81,14 +81,14 @@ impl<'a> StorefrontCoupons<'a> {
                 && batch.ends_at.is_none_or(|end| now_ms < end.ms())
                 && let Some(promotion) = promotion_of(batch)
             {
-                own.push(show(coupon, promotion));
+                own.push(show(rows, coupon, promotion));
             }
         }
         Ok(Self { claimable, own })
     }
 }
 
-fn show(coupon: Coupon, promotion: &Promotion) -> StorefrontCoupon<'_> {
+fn show<'a>(rows: &'a StoreRows, coupon: Coupon, promotion: &'a Promotion) -> StorefrontCoupon<'a> {
     let Promotion { min_minor, min_quantity, off_minor, off_bps, .. } = *promotion;
     let is_for_all_buyers = promotion.customer_levels.is_empty() && promotion.agent_tiers.is_empty();
     let is_for_all_items = promotion.scope == PromotionScope::default();
@@ -98,7 +98,7 @@ fn show(coupon: Coupon, promotion: &Promotion) -> StorefrontCoupon<'_> {
         starts_at: given([coupon.starts_at, promotion.starts_at]).max().map(Time),
         ends_at: given([coupon.ends_at, promotion.ends_at]).min().map(Time),
         code: coupon.code,
-        name: &promotion.name,
+        name: rows.names().of(&promotion.name),
         kind: promotion.kind,
         currency: Text(promotion.currency),
         terms: promotion.tiers.first().copied().unwrap_or(DiscountTier { min_minor, min_quantity, off_minor, off_bps }),

@@ -206,7 +206,7 @@ impl CatalogueJson<'_> {
         let methods = set.shipping_methods.values().filter(|method| method.status == RuleStatus::Active);
         let deliveries = methods.filter_map(|method| {
             let delivery_days = delivery_days(set, method, &product.content, variant)?;
-            Some(StorefrontDelivery { name: method.name.clone(), delivery_days })
+            Some(StorefrontDelivery { name: self.rows.names().of(&method.name).to_owned(), delivery_days })
         });
         let stored = product.content.variants.iter().find(|stored| stored.sku_id == variant.sku_id);
         StorefrontVariant {

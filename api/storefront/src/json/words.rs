@@ -1,4 +1,5 @@
 //! `/words/{language}`: the texts of the storefront, and the merchant's replacements for them.
+//! Below it are the translations of names that the merchant has chosen.
 
 use std::collections::BTreeSet;
 
@@ -18,7 +19,11 @@ use agora_api_base::{
         schema::{self, about},
     },
 };
-use agora_domain::{people::Permission, shop::ShopLanguage};
+use agora_domain::{
+    command::NAME_CHARS_MAX,
+    people::Permission,
+    shop::{ShopLanguage, TranslatedNames},
+};
 use agora_language::{CatalogueText, Languages, Plural, TextArea::Storefront, placeholders, text_fault};
 use http::Method;
 use schemars::JsonSchema;
@@ -27,8 +32,9 @@ use serde::Serialize;
 use crate::shop_words::ShopWords;
 
 const PATH: &str = "/api/v2/words/{language}";
+const NAMES: &str = "/api/v2/words/{language}/names";
 
-pub fn endpoints() -> [Endpoint; 3] {
+pub fn endpoints() -> [Endpoint; 5] {
     let endpoints = [
         Endpoint::get(PATH, Access::Shop, "getShopWords", read)
             .needs(Permission::CatalogRead)
@@ -44,6 +50,16 @@ pub fn endpoints() -> [Endpoint; 3] {
             .needs(Permission::CatalogRead)
             .about("Lists all texts of the storefront in a language, with their defaults and replacements.")
             .returns::<StorefrontTexts>(),
+        Endpoint::get(NAMES, Access::Shop, "getTranslatedNames", read_names)
+            .needs(Permission::CatalogRead)
+            .about("Returns the names of shipping methods, promotions, levels and tiers in a language.")
+            .returns::<ReplacedView<TranslatedNames>>(),
+        Endpoint::write(Method::PUT, NAMES, "replaceTranslatedNames", put_names)
+            .needs(Permission::CatalogWrite)
+            .about("Sets all translated names of a language, if `If-Match` names their version.")
+            .versioned()
+            .body::<NewBody<TranslatedNames>>()
+            .returns::<ReplacedView<TranslatedNames>>(),
     ];
     let language =
         |name: &str| (name == "language").then(|| about(schema::language(), "A language of the storefront."));
@@ -51,6 +67,7 @@ pub fn endpoints() -> [Endpoint; 3] {
 }
 
 static FORM: Form<ShopWords> = Form::new(without_faults);
+static NAMES_FORM: Form<TranslatedNames> = Form::new(without_faults);
 
 #[derive(Serialize, JsonSchema)]
 struct StorefrontTexts {
@@ -101,6 +118,23 @@ async fn put(call: Call) -> ApiResult<Reply> {
         Ok(check.done(Some(()))?)
     };
     replace::put(&FORM, call, id, accept).await
+}
+
+async fn read_names(call: Call) -> ApiResult<Reply> {
+    let id = TranslatedNames::id_of(language_of(&call)?);
+    replace::show_stored::<TranslatedNames>(&call.view(Reading::One).await?, id, ())
+}
+
+async fn put_names(call: Call) -> ApiResult<Reply> {
+    let id = TranslatedNames::id_of(language_of(&call)?);
+    let accept = |given: &TranslatedNames| {
+        let mut check = Check::default();
+        for (original, text) in &given.names {
+            check.label(format_args!("/names{}", pointer_step(original)), text, NAME_CHARS_MAX);
+        }
+        Ok(check.done(Some(()))?)
+    };
+    replace::put(&NAMES_FORM, call, id, accept).await
 }
 
 async fn all(call: Call) -> ApiResult<Reply> {

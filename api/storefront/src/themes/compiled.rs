@@ -48,6 +48,7 @@ pub const DEFAULT_FILES: &[(&str, &str)] = &[
     ("sections/text.html", include_str!("../../theme/sections/text.html")),
     ("sections/words.html", include_str!("../../theme/sections/words.html")),
     ("shelf.html", include_str!("../../theme/shelf.html")),
+    ("suggestions.html", include_str!("../../theme/suggestions.html")),
     ("tile.html", include_str!("../../theme/tile.html")),
 ];
 

@@ -234,7 +234,12 @@ impl<'a> InvoiceIssuer<'a> {
     }
 
     fn buyer(&self, order: &Order, details: BillingDetails, language: ShopLanguage) -> ApiResult<InvoiceParty> {
-        let address = details.address.or_else(|| order.address().cloned()).unwrap_or_default();
+        let mut address = details.address.or_else(|| order.address().cloned()).unwrap_or_default();
+        // Any other company is only a line of the address, because consumers have parcels sent to their office.
+        if details.company.as_ref() == Some(&address.company) {
+            address.company.clear();
+        }
+
         // An older leader must arrive at the same buyer, or it would repeat a correction.
         let language = if self.is_upgraded() { language } else { ShopLanguage::ENGLISH };
         let lines = self.api.languages().get(language).address_lines(&address, &self.languages.country);

@@ -55,7 +55,9 @@ pub fn facts(
     let order = order.map(|order| order.at_version(version.unwrap_or(u64::MAX)));
     let customer = customer_of(view, message)?;
     let of_buyer = order.as_ref().filter(|_| customer.is_some());
-    let order = of_buyer.map_or(Ok(None), |order| view.translated_order(order, language.id))?.or(order);
+    let rules = api.shop.rules()?;
+    let names = rules.names_in(language.id);
+    let order = of_buyer.map_or(Ok(None), |order| view.translated_order(order, language.id, names))?.or(order);
     let order = order.map(|order| language.with_local_days(order));
     let mut facts = Variables::default();
     if let Some(account) = message.customer_id {
@@ -75,7 +77,7 @@ pub fn facts(
         let numbering = view.order_numbering()?;
         let shown = facts.order.insert(summary(order, &numbering));
         if shown.tax_parts.is_empty() && language.id.tag() == "en" {
-            shown.tax_parts.extend(api.shop.rules()?.consumer.tax_name.clone().zip(shown.tax));
+            shown.tax_parts.extend(rules.consumer.tax_name.clone().zip(shown.tax));
         }
         if customer.is_some() {
             facts.remarks = remarks(message, order, &numbering, language);
@@ -438,6 +440,7 @@ fn alert(view: &ReadView, message: &Notification, problem: OpsProblem, language:
             let note = number.map(|number| format!("{} {number}", default_text(language, "words", "order")));
             (default_text(language, "words", "revocation_open"), "/aftersales/revocations".to_owned(), note)
         }
+        OpsProblem::EnquiryOpen => (default_text(language, "words", "enquiry_open"), "/enquiries".to_owned(), None),
         OpsProblem::SmsCodesLow => {
             ("New numbers get no more sign-in codes today", "/settings/sign-in".to_owned(), None)
         }

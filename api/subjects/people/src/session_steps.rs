@@ -25,6 +25,7 @@ use agora_api_base::{
         problem::{ApiResult, Code, Details, FieldError, Problem, Success},
         reply::Reply,
     },
+    web::secured,
 };
 use agora_domain::{
     Uid,
@@ -308,9 +309,7 @@ pub fn named_cookie(call: &Call, (name, path): (&str, &str), token: &str, max_ag
         return format!("__Host-{name}={token}; Path=/; Max-Age={max_age_s}; HttpOnly; SameSite=Strict; Secure");
     }
 
-    let is_https = call.headers.get("x-forwarded-proto").is_some_and(|scheme| scheme == "https");
-    let secure = if is_https { "; Secure" } else { "" };
-    format!("{name}={token}; Path={path}; Max-Age={max_age_s}; HttpOnly; SameSite=Strict{secure}")
+    secured(&call.headers, format!("{name}={token}; Path={path}; Max-Age={max_age_s}; HttpOnly; SameSite=Strict"))
 }
 
 pub fn cookie_value<'a>(call: &'a Call, name: &str) -> Option<&'a str> {

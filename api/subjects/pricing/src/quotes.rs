@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use agora_actors::{Quote, QuoteOptions, ReadView, Shop};
+use agora_actors::{Quote, QuoteOptions, ReadView};
 use agora_api_base::{
     access::{auth::Access, permissions::OpenTo},
     endpoint::{Call, Endpoint},
@@ -59,14 +59,15 @@ async fn quote(mut call: Call) -> ApiResult<Reply> {
     let view = call.view(Reading::One).await?;
     let options =
         QuoteOptions { now_ms: call.api.shop.wall_ms(), simulation: None, for_visitor: call.caller.is_buyer() };
-    call.price_basket(purchase.items.len(), move |call| quote_reply(&call.api.shop, &view, &purchase, &options)).await
+    call.price_basket(purchase.items.len(), move |call| quote_reply(call, &view, &purchase, &options)).await
 }
 
 /// # Errors
 /// The rejection of an order that cannot be priced.
-pub fn quote_reply(shop: &Shop, view: &ReadView, purchase: &Purchase, options: &QuoteOptions) -> ApiResult<Reply> {
-    let quote = shop.quote(view, purchase, options)?;
-    let quote = quote.map_err(|rejection| Box::new(Problem::from(&rejection)))?;
+pub fn quote_reply(call: &Call, view: &ReadView, purchase: &Purchase, options: &QuoteOptions) -> ApiResult<Reply> {
+    let quote = call.api.shop.quote(view, purchase, options)?;
+    let mut quote = quote.map_err(|rejection| Box::new(Problem::from(&rejection)))?;
+    call.translate_quote(view, &mut quote)?;
     Ok(Reply::json(Success::Ok, &QuoteView::of(&quote, view.index())).read(view.index(), view.staleness()))
 }
 
@@ -74,7 +75,7 @@ async fn quote_shipping(mut call: Call) -> ApiResult<Reply> {
     let purchase = requested_purchase(&mut call).await?;
     let view = call.view(Reading::One).await?;
     let reply = call.price_basket(purchase.items.len(), move |call| {
-        let options = shipping_options(&call.api.shop, &view, &purchase, None, call.caller.is_buyer())?;
+        let options = shipping_options(call, &view, &purchase, None)?;
         let options = options.map_err(|rejection| Box::new(Problem::from(&rejection)))?;
         Ok(Reply::json(Success::Ok, &ShippingOptions { data: options }).read(view.index(), view.staleness()))
     });
@@ -130,19 +131,19 @@ pub struct ShippingOptionView {
 /// # Errors
 /// The rows cannot be read.
 pub fn shipping_options(
-    shop: &Shop,
+    call: &Call,
     view: &ReadView,
     purchase: &Purchase,
     own_quote: Option<&Quote>,
-    for_visitor: bool,
 ) -> ApiResult<Result<Vec<ShippingOptionView>, Rejection>> {
+    let shop = &call.api.shop;
     let rules = shop.rules()?;
     let methods = rules.pricing.set().shipping_methods.iter().filter(|(_, method)| method.status == RuleStatus::Active);
     let (own, others): (Vec<_>, Vec<_>) =
         methods.partition(|(id, _)| own_quote.is_some() && purchase.shipping_method == Some(**id));
     let purchases: Vec<Purchase> =
         others.iter().map(|(id, _)| Purchase { shipping_method: Some(**id), ..purchase.clone() }).collect();
-    let options = &QuoteOptions { now_ms: shop.wall_ms(), simulation: None, for_visitor };
+    let options = &QuoteOptions { now_ms: shop.wall_ms(), simulation: None, for_visitor: call.caller.is_buyer() };
     let quotes = shop.quote_each(view, &purchases, options)?;
 
     let mut quoted: Vec<_> = own.into_iter().zip(own_quote).collect();
@@ -161,7 +162,7 @@ pub fn shipping_options(
         let option = ShippingOptionView {
             shipping_method_id: (*id).into(),
             code: method.code.clone(),
-            name: shipping.name.clone(),
+            name: call.shown_name(&shipping.name)?,
             fee: Money::new(shipping.fee_minor, bill.currency).into(),
             payable: Money::new(shipping.payable_minor, bill.currency).into(),
             delivery_days: quote.delivery_days,

@@ -120,7 +120,7 @@ async fn simulate(mut call: Call) -> ApiResult<Reply> {
     };
     let mut purchase = check.done(purchase)?;
     purchase.currency.get_or_insert(stored.pricing.set().currency);
-    quote_reply(shop, &view, &purchase, &options)
+    quote_reply(&call, &view, &purchase, &options)
 }
 
 /// Returns the body of a quote. Flattening it into [`SimulationBody`] would accept unknown fields.

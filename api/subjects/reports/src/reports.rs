@@ -10,7 +10,7 @@ use agora_api_base::{
     access::auth::Access,
     config::ApiConfig,
     endpoint::{Call, Endpoint, disk_guard::disk_warning},
-    kinds::{BackupChange, Webhook},
+    kinds::{BackupChange, Enquiry, Webhook},
     parts::Part,
     recovery::RecoveryFileState,
     request::{
@@ -151,6 +151,9 @@ struct TasksView {
     /// Withdrawals of consumers that wait for staff.
     #[serde(skip_serializing_if = "Option::is_none")]
     revocations_open: Option<u64>,
+    /// Messages from the contact form that wait for staff.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    enquiries_open: Option<u64>,
     /// Runs of automations that have failed, and wait for staff.
     #[serde(skip_serializing_if = "Option::is_none")]
     automation_runs_failed: Option<u64>,
@@ -342,6 +345,7 @@ async fn tasks(call: Call) -> ApiResult<Reply> {
         aftersales_overdue: if has_orders { rows.overdue_cases(call.api.shop.wall_ms())? } else { None },
         aftersales_unpaid: if has_orders { rows.unpaid_exchanges()? } else { None },
         revocations_to_refund: if has_orders { rows.due_revocation_refunds(call.api.shop.wall_ms())? } else { None },
+        enquiries_open: waiting::<Enquiry>(&rows, Enquiry::OPEN, call.may(Permission::CustomersRead))?,
         revocations_open: waiting::<OrderRevocation>(&rows, OrderRevocation::OPEN, has_orders)?,
         automation_runs_failed: waiting::<AutomationRun>(&rows, AutomationRun::FAILED, has_orders)?,
         reversals_to_review: waiting::<Reversal>(&rows, Reversal::TO_REVIEW, has_payments)?,

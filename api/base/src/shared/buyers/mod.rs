@@ -5,5 +5,6 @@ mod checks;
 mod consent;
 pub mod invite_codes;
 pub mod language;
+mod names;
 
 pub use checks::check_buyer_email;

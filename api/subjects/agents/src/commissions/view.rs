@@ -63,7 +63,11 @@ impl CommissionView {
             } else {
                 format!("{name:.1}***")
             },
-            line_names: buyer.lines.iter().map(|line| line.name.clone()).collect(),
+            line_names: buyer
+                .lines
+                .iter()
+                .map(|line| call.shown_sku_name(view, line.sku, &line.name))
+                .collect::<ApiResult<_>>()?,
             flagged,
         })
     }

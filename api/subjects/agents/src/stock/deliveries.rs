@@ -1,5 +1,6 @@
 //! `/agents/{id}/deliveries`: the sales that an agent delivers from the agent's own stock.
 
+use agora_actors::ReadView;
 use agora_api_base::{
     access::{auth::Access, permissions::OpenTo},
     documents::{self, DocumentView, path_id, sorted_page},
@@ -89,8 +90,15 @@ struct AgentDeliveryView {
 }
 
 impl AgentDeliveryView {
-    fn new(call: &Call, document: &Document, log_index: u64) -> ApiResult<Self> {
+    /// Without `view`, the names stay as they are stored, so that a retry gets the same response.
+    fn new(call: &Call, view: Option<&ReadView>, document: &Document, log_index: u64) -> ApiResult<Self> {
         let mut delivery: AgentDelivery = document.read()?;
+        if let Some(view) = view {
+            for line in &mut delivery.lines {
+                line.name = call.shown_sku_name(view, line.sku_id, &line.name)?;
+            }
+        }
+
         let recipient = delivery.recipient.take().map(|address| call.caller.shown_order_address(address));
         Ok(Self { delivery: DocumentView::with(delivery, document, log_index), recipient })
     }
@@ -160,15 +168,15 @@ async fn write(
 ) -> ApiResult<(DocumentId<AgentDelivery>, Reply)> {
     let written = call.write(Command::AgentStock(Box::new(request))).await?;
     let document = written_document(&written)?;
-    let reply = Reply::json(success, &AgentDeliveryView::new(call, document, written.index)?);
+    let reply = Reply::json(success, &AgentDeliveryView::new(call, None, document, written.index)?);
     Ok((document.id.into(), reply.version(document.version).written(written.index, written.replayed)))
 }
 
 async fn list(call: Call) -> ApiResult<Reply> {
     let status = call.query()?.read_choice("status", &AgentDeliveryStatus::ALL, AgentDeliveryStatus::as_str)?;
     let (agent, _) = agent_to_read(&call).await?;
-    sorted_page::<AgentDelivery, _>(&call, AgentDelivery::of_agent(agent, status), true, |_, document| {
-        AgentDeliveryView::new(&call, document, document.index).map(Some)
+    sorted_page::<AgentDelivery, _>(&call, AgentDelivery::of_agent(agent, status), true, |view, document| {
+        AgentDeliveryView::new(&call, Some(view), document, document.index).map(Some)
     })
     .await
 }
@@ -181,6 +189,6 @@ async fn read(call: Call) -> ApiResult<Reply> {
     if document.read::<AgentDelivery>()?.agent_id != agent {
         return Err(Problem::not_found(AgentDelivery::KIND.name, id.to_string()));
     }
-    let reply = Reply::json(Success::Ok, &AgentDeliveryView::new(&call, &document, document.index)?);
+    let reply = Reply::json(Success::Ok, &AgentDeliveryView::new(&call, Some(&view), &document, document.index)?);
     Ok(reply.version(document.version).read(view.index(), view.staleness()))
 }

@@ -78,8 +78,9 @@ struct StockedSkuView {
 }
 
 impl StockedSkuView {
-    fn of(view: &ReadView, sku: SkuId) -> ApiResult<Option<Self>> {
-        Ok(view.sku(sku)?.map(|sku| Self { sku_code: sku.terms.code.clone(), name: sku.terms.name.clone() }))
+    fn of(call: &Call, view: &ReadView, sku: SkuId) -> ApiResult<Option<Self>> {
+        let Some(terms) = view.sku(sku)?.map(|sku| sku.terms) else { return Ok(None) };
+        Ok(Some(Self { sku_code: terms.code.clone(), name: call.shown_sku_name(view, sku, &terms.name)? }))
     }
 }
 
@@ -123,7 +124,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
         if in_stock && stock.available() == 0 {
             return Ok(None);
         }
-        let sku = StockedSkuView::of(view, stock.sku_id)?;
+        let sku = StockedSkuView::of(&call, view, stock.sku_id)?;
         Ok(Some(AgentStockView::new(stock, document, sku, document.index)))
     })
     .await
@@ -138,7 +139,7 @@ async fn movements(call: Call) -> ApiResult<Reply> {
         if kind.is_some_and(|kind| kind != movement.kind) {
             return Ok(None);
         }
-        let sku = StockedSkuView::of(view, movement.sku_id)?;
+        let sku = StockedSkuView::of(&call, view, movement.sku_id)?;
         Ok(Some(AgentMovementView { movement: DocumentView::with(movement, document, document.index), sku }))
     })
     .await

@@ -127,7 +127,8 @@ async fn quote(mut call: Call) -> ApiResult<Reply> {
     call.fetch_rates(&purchase, true).await;
     let view = call.view(Reading::One).await?;
     let pricing = call.price_basket(purchase.items.len(), move |call| {
-        let quote = call.api.shop.quote_restocks(&view, &[purchase], &options)?.swap_remove(0).map_err(rejected)?;
+        let mut quote = call.api.shop.quote_restocks(&view, &[purchase], &options)?.swap_remove(0).map_err(rejected)?;
+        call.translate_quote(&view, &mut quote)?;
         Ok(Reply::json(Success::Ok, &QuoteView::of(&quote, view.index())).read(view.index(), view.staleness()))
     });
     pricing.await
@@ -151,7 +152,8 @@ async fn list(call: Call) -> ApiResult<Reply> {
     let (_, agent) = agent_to_read(&call).await?;
     let view = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
     let filter = OrderFilter { account: Some(agent.customer_id), status };
-    let (page, last) = view.restocks(filter, cursor.map(|cursor| OrderId(Uid(cursor.after))), limit)?;
+    let (mut page, last) = view.restocks(filter, cursor.map(|cursor| OrderId(Uid(cursor.after))), limit)?;
+    call.translate_orders(&view, &mut page.items)?;
     let next = last.filter(|_| page.more).map(|last| Cursor { after: last.0.0, index: view.index() });
     let orders = page
         .items

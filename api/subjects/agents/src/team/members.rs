@@ -77,6 +77,9 @@ struct TeamMemberView {
     name: String,
     /// Any code. Price lists, promotions and commission rates can name it.
     tier: Option<String>,
+    /// The tier in the language of a buyer. Absent without a tier.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    tier_name: Option<String>,
     status: AgentStatus,
     /// The agent directly above; null at the top.
     parent_id: Option<DocumentId<Agent>>,
@@ -90,13 +93,25 @@ struct TeamMemberView {
 }
 
 impl TeamMemberView {
-    fn new(rows: &ReadView, document: &Document, level: usize, visible_levels: usize) -> ApiResult<Self> {
+    fn new(call: &Call, rows: &ReadView, document: &Document, level: usize, visible_levels: usize) -> ApiResult<Self> {
         let id = DocumentId::<Agent>::from(document.id);
         let Agent { name, tier, status, parent_id, .. } = document.read::<Agent>()?;
         let team = || Headcount::of::<Agent>(rows, Agent::team_of(id), LISTED_COUNT_MAX);
         let team = (level < visible_levels).then(team).transpose()?;
         let buyers = Headcount::of::<Customer>(rows, Customer::referred_by(id), LISTED_COUNT_MAX)?;
-        Ok(Self { id, name, tier, status, parent_id, level, team, buyers, created_at: Time(document.created_ms) })
+        let tier_name = tier.as_deref().map(|tier| call.shown_name(tier)).transpose()?;
+        Ok(Self {
+            id,
+            name,
+            tier,
+            tier_name,
+            status,
+            parent_id,
+            level,
+            team,
+            buyers,
+            created_at: Time(document.created_ms),
+        })
     }
 }
 
@@ -132,7 +147,7 @@ async fn tree(call: Call) -> ApiResult<Reply> {
                 break;
             }
             let id = id?;
-            data.push(TeamMemberView::new(&rows, &documents::find(&rows, id)?, level, visible)?);
+            data.push(TeamMemberView::new(&call, &rows, &documents::find(&rows, id)?, level, visible)?);
             parents.push_back((id, level + 1));
         }
     }
@@ -149,7 +164,8 @@ async fn team(call: Call) -> ApiResult<Reply> {
     let visible = visible_levels(&call)?;
     let level = level_below(&rows, top, parent, visible.min(DEPTH_MAX))?;
     drop(rows);
-    let show = |rows: &ReadView, document: &Document| TeamMemberView::new(rows, document, level, visible).map(Some);
+    let show =
+        |rows: &ReadView, document: &Document| TeamMemberView::new(&call, rows, document, level, visible).map(Some);
     documents::sorted_page::<Agent, _>(&call, Agent::team_of(parent), true, show).await
 }
 

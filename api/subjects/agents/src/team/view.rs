@@ -78,6 +78,9 @@ struct AgentRelations {
     /// Absent in the response to a write.
     #[schemars(extend("nullable" = true))]
     parent_name: Option<String>,
+    /// The tier in the language of a buyer. Absent without a tier, and in the response to a write.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    tier_name: Option<String>,
     /// The approved agents directly below. Absent in the response to a write.
     team: Headcount,
     /// The bound customers. Absent in the response to a write.
@@ -108,6 +111,7 @@ impl AgentView {
         let balance = rows.agent_balance(id.uid(), call.api.shop.rules()?.pricing.set().currency)?;
         let relations = Some(AgentRelations {
             parent_name: name_of(rows, agent.parent_id)?,
+            tier_name: agent.tier.as_deref().map(|tier| call.shown_name(tier)).transpose()?,
             team: Headcount::of::<Agent>(rows, Agent::team_of(id), count_max)?,
             buyers: Headcount::of::<Customer>(rows, Customer::referred_by(id), count_max)?,
             available: balance.money(balance.available_minor).into(),

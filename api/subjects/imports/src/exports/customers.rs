@@ -54,6 +54,7 @@ const COLUMNS: &[TableColumn] = &[
     TableColumn::code("customer_since"),
     TableColumn::text("further_addresses"),
     TableColumn::text("other_wallets"),
+    TableColumn::text("company"),
 ];
 
 /// Returns the balances in other currencies than that of the shop, such as `EUR=5.00, JPY=300`.
@@ -109,7 +110,7 @@ pub async fn export(call: Call) -> ApiResult<Reply> {
                     caller.shown_phone(customer.phone),
                     rows.customer_level(&rules, account.id).map_err(io::Error::other)?.unwrap_or_default(),
                 ];
-                cells.extend(address_cells(address));
+                cells.extend(address_cells(address.clone()));
                 let consents = [customer.accepts_marketing, customer.accepts_sms_marketing];
                 cells.extend(consents.map(|given| given.map_or("", |yes| if yes { "yes" } else { "no" }).to_owned()));
                 cells.extend([
@@ -120,6 +121,7 @@ pub async fn export(call: Call) -> ApiResult<Reply> {
                     since.map(|at| at.to_string()).unwrap_or_default(),
                     if further.is_empty() { String::new() } else { json!(further).to_string() },
                     other_wallets(account, currency),
+                    address.company,
                 ]);
                 let fields = caller.shown_customer_fields(&rules.fields, customer.fields);
                 cells.extend(keys.iter().map(|key| field_cell(fields.get(key))));

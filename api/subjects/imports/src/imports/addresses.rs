@@ -8,7 +8,7 @@ pub fn address(given: &ImportedAddress, country: &str) -> Address {
     let country = if given.country.is_empty() { country } else { given.country.as_str() };
     let region = region_code(country, &given.region);
     let other_region = if region.is_some() { "" } else { given.region.as_str() };
-    let parts = [given.company.as_str(), given.line2.as_str(), other_region];
+    let parts = [given.line2.as_str(), other_region];
     let line2 = parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(", ");
     Address {
         name: given.name.clone(),
@@ -20,6 +20,7 @@ pub fn address(given: &ImportedAddress, country: &str) -> Address {
         line1: given.line1.clone(),
         line2: line2.chars().take(NAME_CHARS_MAX).collect(),
         postal_code: given.postal_code.clone(),
+        company: given.company.chars().take(NAME_CHARS_MAX).collect(),
     }
 }
 
@@ -39,7 +40,7 @@ mod tests {
     #[test]
     fn a_region_becomes_its_code_or_stays_in_the_address() {
         let converted = |region: &str| {
-            let given = ImportedAddress { region: region.into(), company: "Mill".into(), ..ImportedAddress::default() };
+            let given = ImportedAddress { region: region.into(), line2: "Mill".into(), ..ImportedAddress::default() };
             let Address { region, line2, .. } = address(&given, "US");
             (region, line2)
         };

@@ -1,11 +1,16 @@
 //! Writes the customers of a file. One whom the shop has already only gets what is missing.
 
+use std::collections::BTreeSet;
+
 use agora_actors::{ReadView, ShopRules};
 use agora_api_base::{documents::json_text, response::problem::ApiResult};
 use agora_domain::{
-    Command,
-    buyers::{BuyerRequest, Customer, CustomerAction, CustomerOrigin, CustomerStatus, ImportedDetails, MovedCustomer},
-    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    Command, Uid,
+    buyers::{
+        BuyerRequest, Customer, CustomerAction, CustomerOrigin, CustomerStatus, ImportedDetails, MovedCustomer,
+        TaxExemption,
+    },
+    document::{DocumentBody, DocumentOperation, DocumentRequest, TERMS_LEVEL},
     fields::{FieldOwner, GivenValues},
 };
 use agora_files::{ImportedCustomer, RowIssue, values_in_cells};
@@ -14,6 +19,9 @@ use super::{
     addresses::address,
     writer::{Done, RowPlan, StepPlan},
 };
+
+/// The groups that PrestaShop and Magento give to everybody.
+const USUAL_GROUPS: [&str; 6] = ["", "1", "customer", "general", "guest", "visitor"];
 
 /// Returns the code of the level with this code or name.
 fn level_named(name: &str, rules: &ShopRules) -> Option<String> {
@@ -27,7 +35,9 @@ fn level_named(name: &str, rules: &ShopRules) -> Option<String> {
 /// Converts a customer. In a file without levels, the first tag that is the code or the name of one assigns it.
 fn moved(given: &ImportedCustomer, rules: &ShopRules) -> MovedCustomer {
     let level = match &given.level {
-        Some(name) => level_named(name, rules),
+        Some(names) => {
+            level_named(names, rules).or_else(|| names.split(',').find_map(|name| level_named(name.trim(), rules)))
+        }
         None => given.tags.iter().find_map(|tag| level_named(tag, rules)),
     };
     // A row without an id has its contact data in that place, which not all staff may see.
@@ -88,21 +98,45 @@ pub fn plan(view: &ReadView, given: &ImportedCustomer, rules: &ShopRules) -> Api
     let moved = moved(given, rules);
     let (plan, warnings) = plan_given(view, find(view, &moved)?, given, moved, rules)?;
     let is_complete = matches!(plan, Ok(StepPlan::Nothing));
-    Ok((if is_complete { Ok(plan_fields(view, given, rules)?) } else { plan }, warnings))
+    Ok((if is_complete { Ok(plan_fields(view, given, rules, None)?) } else { plan }, warnings))
 }
 
-/// Fills the empty own fields of a customer.
+/// An exemption without a place applies in the countries of the customer's addresses, else in that of the shop.
+fn exemptions(given: &ImportedCustomer, rules: &ShopRules) -> Vec<TaxExemption> {
+    if !given.is_tax_exempt {
+        return given.tax_exemptions.clone();
+    }
+
+    let mut places: BTreeSet<String> = given.addresses.iter().map(|address| address.country.clone()).collect();
+    if places.iter().all(String::is_empty) {
+        places.insert(rules.pricing.set().trade.country.clone());
+    }
+    places.remove("");
+    places.into_iter().map(|place| TaxExemption { place, certificate: "Imported".to_owned(), ends_at: None }).collect()
+}
+
+/// Fills the empty own fields of a customer. Only one whom `import` has created gets tax exemptions, because
+/// staff may have removed those of another.
 ///
 /// # Errors
 /// 500 when the rows cannot be read.
-pub fn plan_fields(view: &ReadView, given: &ImportedCustomer, rules: &ShopRules) -> ApiResult<StepPlan> {
+pub fn plan_fields(
+    view: &ReadView,
+    given: &ImportedCustomer,
+    rules: &ShopRules,
+    import: Option<Uid>,
+) -> ApiResult<StepPlan> {
     let mut values = values_in_cells(&rules.fields, FieldOwner::Customer, &given.field_cells);
-    let customer = if values.is_empty() { None } else { find(view, &moved(given, rules))? };
+    let exempt =
+        Some(exemptions(given, rules)).filter(|all| !all.is_empty() && view.state().feature_level >= TERMS_LEVEL);
+    let customer = if values.is_empty() && exempt.is_none() { None } else { find(view, &moved(given, rules))? };
     let Some(customer) = customer.filter(Customer::is_known_to_shop) else { return Ok(StepPlan::Nothing) };
 
     values.0.retain(|key, _| !customer.fields.contains_key(key));
-    let is_unchanged = values.applied_to(customer.fields.clone()) == customer.fields;
-    Ok(if is_unchanged { StepPlan::Nothing } else { perform(&customer, &managing(None, values)) })
+    let is_new = import.is_some_and(|import| customer.account_id.0 > import);
+    let exempt = exempt.filter(|_| is_new && customer.tax_exemptions.is_empty());
+    let is_unchanged = exempt.is_none() && values.applied_to(customer.fields.clone()) == customer.fields;
+    Ok(if is_unchanged { StepPlan::Nothing } else { perform(&customer, &managing(None, values, exempt)) })
 }
 
 /// Disables a customer whom the import has just created.
@@ -110,14 +144,18 @@ pub fn plan_fields(view: &ReadView, given: &ImportedCustomer, rules: &ShopRules)
 /// # Errors
 /// 500 when the rows cannot be read.
 pub fn plan_disabling(view: &ReadView, given: &ImportedCustomer, rules: &ShopRules) -> ApiResult<StepPlan> {
-    let action = managing(Some(CustomerStatus::Disabled), GivenValues::default());
+    let action = managing(Some(CustomerStatus::Disabled), GivenValues::default(), None);
     Ok(find(view, &moved(given, rules))?.map_or(StepPlan::Nothing, |customer| perform(&customer, &action)))
 }
 
-fn managing(status: Option<CustomerStatus>, fields: GivenValues) -> CustomerAction {
+fn managing(
+    status: Option<CustomerStatus>,
+    fields: GivenValues,
+    tax_exemptions: Option<Vec<TaxExemption>>,
+) -> CustomerAction {
     CustomerAction::Manage {
         fields,
-        tax_exemptions: None,
+        tax_exemptions,
         level: None,
         status,
         accepts_marketing: None,
@@ -158,7 +196,9 @@ fn plan_given(
     rules: &ShopRules,
 ) -> ApiResult<RowPlan> {
     let mut found = Vec::new();
-    if let Some(level) = given.level.as_deref().filter(|level| !level.is_empty() && moved.level.is_none()) {
+    let is_usual = |name: &str| USUAL_GROUPS.contains(&name.trim().to_lowercase().as_str());
+    if let Some(level) = given.level.as_deref().filter(|level| !level.split(',').all(is_usual) && moved.level.is_none())
+    {
         let message = "the shop has no such customer level: add it, and import the file again";
         found.push(RowIssue::warning("UNKNOWN_LEVEL", message).for_value("level", level));
     }
@@ -166,6 +206,10 @@ fn plan_given(
         // An earned level is not assigned, because it would then rise no more.
         if given.level.is_some() && view.customer_level(rules, before.account_id)? == moved.level {
             moved.level = None;
+        }
+        if before.tax_exemptions.is_empty() && !exemptions(given, rules).is_empty() {
+            let message = "the shop has this customer already, and keeps its own values of: tax exemptions";
+            found.push(RowIssue::warning("CUSTOMER_DIFFERS", message));
         }
         if given.is_disabled && before.status == CustomerStatus::Active {
             let message = "the shop has this customer already, and keeps its own values of: status";

@@ -52,9 +52,9 @@ fn keep<T: Clone + Default + PartialEq>(known: &T, new: &mut T) {
     }
 }
 
-fn parts(address: &Address) -> [&str; 9] {
-    let Address { name, phone, country, region, city, district, line1, line2, postal_code } = address;
-    [region.as_deref().unwrap_or_default(), name, phone, country, city, district, line1, line2, postal_code]
+fn parts(address: &Address) -> [&str; 10] {
+    let Address { name, phone, country, region, city, district, line1, line2, postal_code, company } = address;
+    [region.as_deref().unwrap_or_default(), name, phone, country, city, district, line1, line2, postal_code, company]
 }
 
 /// The parts of two different addresses are never mixed.

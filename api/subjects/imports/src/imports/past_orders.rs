@@ -4,8 +4,8 @@ use agora_actors::ReadView;
 use agora_api_base::{documents::json_text, response::problem::ApiResult};
 use agora_domain::{
     Command,
-    buyers::{Customer, MovedCustomer, PastLine, PastOrder},
-    document::{BODY_BYTES_MAX, DocumentBody, DocumentOperation, DocumentRequest},
+    buyers::{Customer, MovedCustomer, PastLine, PastOrder, PastPaymentStatus},
+    document::{BODY_BYTES_MAX, DocumentBody, DocumentOperation, DocumentRequest, TERMS_LEVEL},
     pricing::CheckedRule,
 };
 use agora_files::{ImportedOrder, RowIssue};
@@ -105,6 +105,9 @@ pub fn plan_customer(view: &ReadView, source: &str, order: &ImportedOrder) -> Ap
 /// 500 when the rows cannot be read.
 pub fn plan(view: &ReadView, source: &str, order: &ImportedOrder) -> ApiResult<RowPlan> {
     let (mut after, mut warnings) = (past_order(source, order), Vec::new());
+    let is_paid_in_full = order.payment_status == PastPaymentStatus::Paid && order.refunded.0.minor == 0;
+    after.payment_kept =
+        order.is_cancelled && is_paid_in_full && order.is_refund_stated && view.state().feature_level >= TERMS_LEVEL;
     if let Some(issue) = fault(&after) {
         return Ok((Err(issue), warnings));
     }
@@ -130,6 +133,7 @@ pub fn plan(view: &ReadView, source: &str, order: &ImportedOrder) -> ApiResult<R
         return Ok((Err(RowIssue::of("ORDER_NUMBER_TAKEN", message)), Vec::new()));
     }
     keep_absent(&before, &mut after, order.is_status_assumed);
+    after.payment_kept |= before.payment_kept && (order.is_status_assumed || !order.is_refund_stated);
     if is_older(&before, &after) {
         let message = "an earlier import has a later status of this order, which is kept";
         return Ok((Ok(StepPlan::Nothing), vec![RowIssue::warning("OLDER_STATUS", message)]));

@@ -2,7 +2,7 @@
 
 use agora_actors::{FeedItem, ReadView};
 use agora_api_base::{
-    kinds::{Notification, NotificationStatus, OpsProblem, Scene, Sink, Webhook, WebhookFault},
+    kinds::{Enquiry, Notification, NotificationStatus, OpsProblem, Scene, Sink, Webhook, WebhookFault},
     response::problem::ApiResult,
 };
 use agora_api_feed::events::event_id;
@@ -271,6 +271,11 @@ fn of_document(
         "payment.reversal.disputed" | "payment.reversal.inquired" => {
             let order_id = Some(parse_body::<Reversal>(id, body)?.order_id);
             Some(Notification { order_id, ..about(Scene::DisputeOpened) })
+        }
+        // Enquiries share the alert of the oldest open one, so that spam causes one message an hour.
+        "buyers.enquiry.created" => {
+            let oldest = view.document_ids::<Enquiry>(Enquiry::OPEN, None, false).next().transpose()?;
+            oldest.and_then(|oldest| alert(OpsProblem::EnquiryOpen, oldest.to_string()))
         }
         "catalog.import.failed" => alert(OpsProblem::ImportFailed, rules.id_text(id)),
         "payment.books_check.differed" => alert(OpsProblem::BooksDiffer, rules.id_text(id)),

@@ -9,7 +9,7 @@ use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
     access::{identity::read, mail_links::announces_stock},
     config::ApiConfig,
-    documents::{json_text, write_unkeyed},
+    documents::create_once,
     endpoint::{Call, Endpoint},
     kinds::{RestockAction, RestockRequest, RestockStatus},
     parts::Part,
@@ -27,7 +27,7 @@ use agora_api_base::{
 use agora_domain::{
     Command, SkuId, Uid,
     buyers::Customer,
-    document::{AUDIT_LEVEL, DocumentBody, DocumentOperation, ListKey},
+    document::{AUDIT_LEVEL, ListKey},
     id::PrefixedId,
     time::Timestamp,
 };
@@ -190,14 +190,6 @@ async fn request(mut call: Call) -> ApiResult<Reply> {
     }
     let body = RestockRequested { needs_confirmation: needs_confirmation.then_some(true) };
     Ok(Reply::json(Success::Accepted, &body))
-}
-
-/// Stores a document with a code, unless another node has just done so.
-async fn create_once<T: DocumentBody>(call: &Call, content: &T) -> ApiResult<()> {
-    match write_unkeyed::<T>(call, None, None, DocumentOperation::Create(json_text(content))).await {
-        Err(problem) if problem.code != Code::DuplicateExternalId => Err(problem),
-        Ok(_) | Err(_) => Ok(()),
-    }
 }
 
 async fn confirm(mut call: Call) -> ApiResult<Reply> {

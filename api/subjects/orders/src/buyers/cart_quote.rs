@@ -76,5 +76,5 @@ fn deliveries(call: &Call, view: &ReadView, priced: &CartQuote) -> ApiResult<Vec
     if quote.is_none() || priced.purchase.destination.is_none() {
         return Ok(Vec::new());
     }
-    Ok(shipping_options(&call.api.shop, view, &priced.purchase, quote, call.caller.is_buyer())?.unwrap_or_default())
+    Ok(shipping_options(call, view, &priced.purchase, quote)?.unwrap_or_default())
 }

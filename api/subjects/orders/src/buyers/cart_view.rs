@@ -206,14 +206,11 @@ pub fn show_priced(call: &Call, prices: CartPrices, stored: StoredCart, success:
     let rules = call.api.shop.rules()?;
     let mut lines: Vec<CartLineView> =
         cart.lines.iter().map(|line| show_line(view, &rules.fields, &priced, line)).collect::<ApiResult<_>>()?;
-    if let Some(language) = buyer_language(call)? {
-        let quoted = priced.quote.iter_mut().flat_map(|quote| &mut quote.lines).map(|line| (line.sku, &mut line.name));
-        for (sku, name) in lines.iter_mut().map(|line| (line.sku_id.0, &mut line.name)).chain(quoted) {
-            view.translate_name(sku, name, language)?;
-        }
-        for entry in priced.quote.iter_mut().flat_map(|quote| &mut quote.priced.fields).flatten() {
-            entry.translate(&rules.fields, language.tag());
-        }
+    for line in &mut lines {
+        line.name = call.shown_sku_name(view, line.sku_id.0, &line.name)?;
+    }
+    if let Some(quote) = &mut priced.quote {
+        call.translate_quote(view, quote)?;
     }
 
     let mut fields = rules.cart_values(&cart);

@@ -92,6 +92,7 @@ const LAST_COLUMNS: &[TableColumn] = &[
     TableColumn::code("tracking_numbers"),
     TableColumn::text("external_id"),
     TableColumn::code("short_no"),
+    TableColumn::text("company"),
 ];
 /// Separates the values in a cell that has several.
 const SEPARATOR: &str = "; ";
@@ -204,6 +205,7 @@ fn last_cells(
         numbers.join(SEPARATOR),
         annotation.filter(|_| caller.account.is_none()).and_then(|found| found.external_id).unwrap_or_default(),
         rows.short_number(order.id)?,
+        caller.shown_order_address(order.address().cloned().unwrap_or_default()).company,
     ])
 }
 

@@ -335,6 +335,7 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
         let of_guest = Arc::new(Selection { query, ..Selection::clone(&selection) });
         found.merge(of_guest.find(&call, &rows, after, limit).await?, selection.newest_first, limit);
     }
+    call.translate_orders(&rows, &mut found.orders)?;
     drop(rows);
     let count = if is_counted {
         let selection = Arc::clone(&selection);

@@ -141,7 +141,7 @@ struct OrderExtras {
 }
 
 fn show(call: &Call, order: &Order, rows: &ReadView, extras: OrderExtras) -> ApiResult<Reply> {
-    let translated = buyer_language(call)?.map_or(Ok(None), |language| rows.translated_order(order, language))?;
+    let translated = call.translated_order(rows, order)?;
     let order = translated.as_ref().unwrap_or(order);
     let instructions = payment_instructions(call, order, rows)?;
     // The customer's name, translations and instructions change without a new version of the order.

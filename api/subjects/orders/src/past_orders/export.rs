@@ -69,6 +69,7 @@ const LINE_COLUMNS: &[TableColumn] = &[
     TableColumn::number("quantity"),
     TableColumn::number("unit_price"),
 ];
+const COMPANY_COLUMNS: &[TableColumn] = &[TableColumn::text("company"), TableColumn::text("billing_company")];
 
 fn amount(order: &PastOrder, minor: i64) -> String {
     Money::new(minor, order.currency).major().to_string()
@@ -122,7 +123,7 @@ pub async fn export(call: &Call, filter: PastOrderFilter) -> ApiResult<Reply> {
     let rows = call.view(Reading::Many).await?;
     let reader = WatchedClient::new(&call.api, call.caller.principal);
     download(call, rows, "past-orders", format, move |rows, output| {
-        let columns = [ORDER_COLUMNS, ADDRESS_COLUMNS, BILLING_COLUMNS, LINE_COLUMNS].concat();
+        let columns = [ORDER_COLUMNS, ADDRESS_COLUMNS, BILLING_COLUMNS, LINE_COLUMNS, COMPANY_COLUMNS].concat();
         let mut file = TableWriter::begin(output, format, "Past orders", &columns)?;
         let mut after = None;
         loop {
@@ -130,9 +131,11 @@ pub async fn export(call: &Call, filter: PastOrderFilter) -> ApiResult<Reply> {
             found.count_buyers(&reader);
             for (_, order) in &found.orders {
                 let shared = order_cells(order);
+                let companies = [&order.shipping_address, &order.billing_address]
+                    .map(|address| address.as_ref().map(|address| address.company.clone()).unwrap_or_default());
                 for at in 0..order.lines.len().max(1) {
                     let line = order.lines.get(at).map(|line| line_cells(order, line)).unwrap_or_default();
-                    file.row(&shared.iter().chain(&line).collect::<Vec<_>>())?;
+                    file.row(&shared.iter().chain(&line).chain(&companies).collect::<Vec<_>>())?;
                 }
             }
             after = found.next;

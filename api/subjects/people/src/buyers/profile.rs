@@ -112,6 +112,11 @@ impl ProfileView {
         let rules = call.api.shop.rules()?;
         let level = view.customer_level(&rules, account.id)?;
         let defined = rules.levels.levels.iter().find(|known| Some(&known.code) == level.as_ref());
+        let mut next_level = rules.levels.next_after(growth).filter(|_| customer.level.is_none()).cloned();
+        if let Some(next) = &mut next_level {
+            next.name = call.shown_name(&next.name)?;
+        }
+
         Ok(Self {
             id: Text(account.id),
             wallets: wallets(&account),
@@ -127,11 +132,15 @@ impl ProfileView {
             accepts_marketing: customer.accepts_marketing,
             accepts_sms_marketing: customer.accepts_sms_marketing,
             agent_id: customer.agent_id,
-            level_name: defined.map(|level| &level.name).or(level.as_ref()).cloned(),
+            level_name: defined
+                .map(|level| &level.name)
+                .or(level.as_ref())
+                .map(|name| call.shown_name(name))
+                .transpose()?,
             level,
             growth,
             pending_growth: view.quota_used(QuotaKey::PendingGrowth(account.id))?,
-            next_level: rules.levels.next_after(growth).filter(|_| customer.level.is_none()).cloned(),
+            next_level,
         })
     }
 }

@@ -9,7 +9,7 @@ use agora_actors::ReadView;
 use agora_api_base::{
     access::misuse::WatchedClient,
     endpoint::Call,
-    kinds::{MessageRecipient, Notification, RestockRequest},
+    kinds::{Enquiry, MessageRecipient, Notification, RestockRequest},
     response::{
         download::download_file,
         money::MoneyView,
@@ -160,6 +160,7 @@ impl ExportReader<'_> {
         if let Some(email) = customer.email.as_ref().filter(|_| customer.email_verified || self.is_for_staff) {
             let mailbox = RestockRequest::of_mailbox(Customer::mailbox_id(email));
             shown["restock_requests"] = self.list::<RestockRequest>(mailbox, "sku_id email status")?;
+            shown["enquiries"] = self.list::<Enquiry>(Enquiry::of_mailbox(email), "name email text")?;
             shown["revocations"] =
                 self.list::<OrderRevocation>(OrderRevocation::of_mailbox(email), "name stated_no items reply")?;
         }

@@ -17,7 +17,7 @@ pub fn redact(kind: u16, content: &mut Value) {
     change(content, personal.emptied, empty);
     change(content, personal.nulls, |value| *value = Value::Null);
     change(content, personal.addresses, |address| {
-        change(address, "name phone city district line1 line2 postal_code", empty);
+        change(address, "name company phone city district line1 line2 postal_code", empty);
     });
     // Staff type the reference of a payout by hand. That of a provider is needed to reconcile.
     for payout in content.get_mut("payouts").and_then(Value::as_array_mut).into_iter().flatten() {

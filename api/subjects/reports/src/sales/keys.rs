@@ -4,6 +4,7 @@ use agora_api_base::{
     endpoint::Call,
     request::{parameters::like, query::Query},
     response::problem::ApiResult,
+    shared::buyers::language::buyer_language,
 };
 use agora_domain::{
     SkuId, Uid,
@@ -16,6 +17,7 @@ use agora_domain::{
         CouponBatch, MANUAL_CODE, Promotion, TaxCategory, TaxReason, canonical_place, country_of_region,
         is_known_country,
     },
+    shop::ShopLanguage,
 };
 use agora_facts::SalesChannel;
 use agora_language::TextArea;
@@ -210,11 +212,17 @@ pub struct KeyNamer {
     reads_agents: bool,
     /// The code of a public batch is a coupon.
     reads_batch_codes: bool,
+    /// The language in which an agent reads the names of goods.
+    language: Option<ShopLanguage>,
 }
 
 impl KeyNamer {
     pub fn of(call: &Call) -> Self {
-        Self { reads_agents: call.may(Permission::AgentsRead), reads_batch_codes: call.may(Permission::PromotionsRead) }
+        Self {
+            reads_agents: call.may(Permission::AgentsRead),
+            reads_batch_codes: call.may(Permission::PromotionsRead),
+            language: buyer_language(call).unwrap_or_default(),
+        }
     }
 
     pub fn view(self, reading: &FactReading, dimension: ReportDimension, key: &GroupKey) -> ApiResult<GroupKeyView> {
@@ -249,7 +257,17 @@ impl KeyNamer {
                 let text = format!("{}{id}", layout(dimension).2);
                 let found = self.find(reading, dimension, *id)?;
                 code = found.as_ref().and_then(|found| found.1.clone());
-                (text.clone(), found.map_or(text, |found| found.0))
+                let mut label = found.map_or_else(|| text.clone(), |found| found.0);
+                match self.language {
+                    Some(language) if dimension == ReportDimension::Sku => {
+                        reading.rows.translate_name(SkuId(*id), &mut label, language)?;
+                    }
+                    Some(language) => {
+                        label = reading.rows.translation(*id, language)?.and_then(|own| own.name).unwrap_or(label)
+                    }
+                    None => {}
+                }
+                (text, label)
             }
         };
         Ok(GroupKeyView { dimension, dim: name(dimension), id, name: label, code })

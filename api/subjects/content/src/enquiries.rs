@@ -1,0 +1,162 @@
+//! `/enquiries`: visitors write to the shop, and staff close what they have answered.
+//!
+//! The sender gets no copy, because anybody can enter any address.
+
+use agora_api_base::{
+    access::auth::Access,
+    documents::{self, DocumentView, find, json_text, path_id, sorted_page},
+    endpoint::{Call, Endpoint, written_document},
+    kinds::{Enquiry, EnquiryAction},
+    request::{
+        body::{Nothing, parse, parse_or_empty},
+        check::Check,
+        headers::Reading,
+        inputs::{FreeText, Label},
+        parameters,
+    },
+    response::{
+        page::PageView,
+        problem::{ApiResult, Code, Problem, Success},
+        reply::Reply,
+    },
+    shared::buyers::check_buyer_email,
+};
+use agora_domain::{
+    Document, Uid,
+    content::ShopLook,
+    document::{DocumentBody, DocumentOperation, ListKey},
+    people::Permission,
+    time::{DAY_MS, Timestamp},
+};
+use http::Method;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+const PATH: &str = "/api/v2/enquiries";
+const ONE: &str = "/api/v2/enquiries/{enquiry_id}";
+/// Time after its arrival at which a closed enquiry is deleted, in milliseconds.
+const KEPT_MS: i64 = 365 * DAY_MS;
+
+pub fn endpoints() -> Vec<Endpoint> {
+    let action = |path: &'static str, operation: &'static str, action: EnquiryAction| {
+        Endpoint::write(Method::POST, path, operation, move |call| perform(call, action))
+            .needs(Permission::CustomersWrite)
+            .optional_body::<Nothing>()
+            .returns::<EnquiryView>()
+    };
+    vec![
+        Endpoint::sign_in(PATH, "sendEnquiry", receive)
+            .about("Stores a message from the contact form. Repeating an open one has no further effect.")
+            .body::<NewEnquiry>()
+            .may_fail_with(&[Code::NotFound, Code::LimitExceeded])
+            .starts::<Nothing>(),
+        Endpoint::get(PATH, Access::Shop, "listEnquiries", list)
+            .needs(Permission::CustomersRead)
+            .about("Lists the messages from the contact form, newest first.")
+            .reads(&["open", "limit", "cursor"])
+            .describes(|name| (name == "open").then(|| parameters::switch("1 selects those that wait for staff.")))
+            .returns::<PageView<EnquiryView>>(),
+        Endpoint::get(ONE, Access::Shop, "getEnquiry", one)
+            .needs(Permission::CustomersRead)
+            .about("Returns a message from the contact form.")
+            .returns::<EnquiryView>(),
+        action("/api/v2/enquiries/{enquiry_id}/close", "closeEnquiry", EnquiryAction::Close)
+            .about("Marks an enquiry as done."),
+        action("/api/v2/enquiries/{enquiry_id}/reopen", "reopenEnquiry", EnquiryAction::Reopen)
+            .about("Lets an enquiry wait for staff again."),
+        documents::delete::<Enquiry>(ONE, "deleteEnquiry")
+            .needs(Permission::CustomersWrite)
+            .about("Deletes an enquiry."),
+    ]
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct NewEnquiry {
+    /// The sender's name.
+    name: Label<100>,
+    /// The address for the reply.
+    email: String,
+    /// The message, as plain text.
+    text: FreeText<5_000>,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Enquiry")]
+struct EnquiryView {
+    #[serde(flatten)]
+    stored: DocumentView<Enquiry>,
+    /// The sender's name.
+    name: String,
+    /// The address for the reply. Nobody has verified it.
+    email: String,
+    /// The message, as plain text.
+    text: String,
+}
+
+impl EnquiryView {
+    fn new(call: &Call, document: &Document) -> ApiResult<Self> {
+        let enquiry: Enquiry = document.read()?;
+        Ok(Self {
+            name: enquiry.name.clone(),
+            email: call.caller.shown_email(enquiry.email.clone()),
+            text: enquiry.text.clone(),
+            stored: DocumentView::with(enquiry, document, document.index),
+        })
+    }
+}
+
+async fn receive(mut call: Call) -> ApiResult<Reply> {
+    call.count_write()?;
+    let given = parse::<NewEnquiry>(&call.body().await?)?;
+    let mut check = Check::default();
+    check.require(!given.text.0.trim().is_empty(), "/text", "must not be empty");
+    let name = check.value("/name", given.name);
+    let text = check.value("/text", given.text).trim().to_owned();
+    let email = check_buyer_email(&mut check, &given.email);
+    let email = check.done(email)?;
+
+    let view = call.view(Reading::One).await?;
+    let look = view.content::<ShopLook>(ShopLook::KIND.only_id())?;
+    if !look.is_some_and(|look| look.contact.form) {
+        return Err(Problem::new(Code::NotFound, "this shop has no contact form: set contact.form in its look"));
+    }
+
+    // The feed shows codes, so they must not reveal an address.
+    let code = Uid::hash_of(&call.api.tokens.mark(&format!("enquiry:{email}\n{name}\n{text}"), 0)).to_string();
+    let is_retry = view.document_by_code::<Enquiry>(&code)?.is_some();
+    drop(view);
+
+    if !is_retry {
+        call.api.limits.count_enquiry(call.network)?;
+        let expires_at = Timestamp::clamped(call.api.shop.wall_ms() + KEPT_MS);
+        let enquiry = Enquiry { is_open: true, name, email, text, expires_at, code: Some(code) };
+        documents::create_once(&call, &enquiry).await?;
+    }
+    Ok(Reply::json(Success::Accepted, &json!({})))
+}
+
+async fn list(call: Call) -> ApiResult<Reply> {
+    let only_open = call.query()?.read_switch("open", "enquiries that wait for staff")?;
+    let key = if only_open { Enquiry::OPEN } else { ListKey::ALL };
+    sorted_page::<Enquiry, _>(&call, key, true, |_, document| EnquiryView::new(&call, document).map(Some)).await
+}
+
+async fn one(call: Call) -> ApiResult<Reply> {
+    let id = path_id::<Enquiry>(&call)?;
+    let view = call.view(Reading::One).await?;
+    let document = find(&view, id)?;
+    let reply = Reply::json(Success::Ok, &EnquiryView::new(&call, &document)?);
+    Ok(reply.version(document.version).read(view.index(), view.staleness()))
+}
+
+async fn perform(mut call: Call, action: EnquiryAction) -> ApiResult<Reply> {
+    let id = path_id::<Enquiry>(&call)?;
+    let Nothing {} = parse_or_empty(&call.body().await?)?;
+
+    let written = documents::change(&call, id, None, DocumentOperation::Perform(json_text(&action))).await?;
+    let document = written_document(&written)?;
+    let reply = Reply::json(Success::Ok, &EnquiryView::new(&call, document)?);
+    Ok(reply.version(document.version).written(written.index, written.replayed))
+}
