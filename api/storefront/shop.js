@@ -1,12 +1,10 @@
-// Improves pages that also work without it: search results appear while the buyer types, and another
-// variant or picture without loading the page again. The server renders the content in each case.
+// Improves pages that also work without it: suggestions or results appear while the buyer types, and
+// another variant without loading the page again. The server renders the content in each case.
 // Elements with `data-module` are filled by a module of `buying/`, which is loaded only for them.
 // Pages arrive with the prices of guests, and are requested again for a customer who has others.
 
 /** Time without typing after which the search begins. */
 const PAUSE_MS = 200;
-/** Pages with lists of products. Others are not replaced while somebody types. */
-const LISTS = /^\/($|c\/|search$)/;
 
 /** Address of the content that the page shows. */
 let shown = location.pathname + location.search;
@@ -26,6 +24,15 @@ async function mount() {
   start(element);
 }
 mount();
+
+/** Loads a module of `buying/`. @param {string} name */
+const loadModule = name => import(String(document.body.dataset.imports).replace('*', name));
+
+async function startGallery() {
+  const strip = find('.slides:not([data-ready])');
+  if (strip) (await loadModule('gallery')).start(strip);
+}
+startGallery();
 
 /** Counts a page view. Only the staff's preview of a look is in a frame. */
 const countVisit = () => navigator.webdriver || window !== top || navigator.sendBeacon('/api/v2/visits');
@@ -68,7 +75,7 @@ function update(old, next) {
   const [olds, nexts] = [[...old.childNodes], [...next.childNodes]];
   if (olds.length !== nexts.length) return /** @type {Element} */ (old).replaceChildren(...nexts);
   for (const [at, node] of olds.entries()) {
-    if (node.isEqualNode(nexts[at])) continue;
+    if (node.isEqualNode(nexts[at]) || /** @type {Element} */ (node).className === 'gallery') continue;
     if (!node.cloneNode().isEqualNode(nexts[at].cloneNode())) node.replaceWith(nexts[at]);
     else if (!(/** @type {HTMLElement} */ (node).dataset.module)) update(node, nexts[at]);
   }
@@ -79,6 +86,7 @@ function replaceMain(main) {
   markPrices(true);
   const focused = document.activeElement?.closest('main') && document.activeElement.id;
   find('main').replaceWith(main);
+  startGallery();
   mount();
   if (focused) document.getElementById(focused)?.focus({ preventScroll: true });
 }
@@ -93,6 +101,7 @@ async function showOwnPrices() {
   if (signal.aborted) return;
   const mounted = find('[data-module]');
   if (loaded?.isOk && loaded.main.dataset.memberPrices) update(find('main'), loaded.main);
+  startGallery();
   if (find('[data-module]') !== mounted) mount();
   markPrices(true);
 }
@@ -118,7 +127,7 @@ async function show(address) {
     document.title = page.title;
     find('.language')?.replaceWith(find('.language', page) ?? '');
     find('#news').textContent = main.dataset.news;
-    // "Back" leads to the page on which the buyer began to type.
+    // "Back" leads to the previous page, if a live link of a theme has left it.
     const isNewPage = new URL(address, location.href).pathname !== location.pathname;
     history[isNewPage ? 'pushState' : 'replaceState'](null, '', address);
     if (isNewPage) countVisit();
@@ -164,11 +173,18 @@ document.addEventListener('keydown', event => {
 
 // A theme may have no search.
 const form = find('form[role=search]') ?? document.createElement('form');
+const searchAddress = () => `${form.action}?${new URLSearchParams(/** @type {any} */ (new FormData(form)))}`;
+
+async function search() {
+  if (location.pathname === '/search') return show(searchAddress());
+  const { suggest } = await loadModule('suggestions');
+  suggest((/** @type {AbortSignal} */ signal) => load(`${searchAddress()}&suggest=1`, signal));
+}
+
 let pause = 0;
 form.addEventListener('input', (/** @type {InputEvent} */ event) => {
   clearTimeout(pause);
-  if (event.isComposing || !LISTS.test(location.pathname)) return;
-  pause = setTimeout(() => show(`${form.action}?${new URLSearchParams(/** @type {any} */ (new FormData(form)))}`), PAUSE_MS);
+  if (!event.isComposing) pause = setTimeout(search, PAUSE_MS);
 });
 form.addEventListener('compositionend', () => form.dispatchEvent(new Event('input')));
 form.addEventListener('submit', () => clearTimeout(pause));

@@ -40,8 +40,8 @@ export function PlaceFields({ field, at, open }) {
   `;
 }
 
-/** The fields of the address at a path. @param {{ field: Binder, at?: string }} props */
-export const AddressFields = ({ field, at = 'address' }) => html`
+/** The fields of the address at a path. @param {{ field: Binder, at?: string, hasCompany?: boolean }} props */
+export const AddressFields = ({ field, at = 'address', hasCompany = true }) => html`
   <div class="grid-2">
     <${Text} ...${field(`${at}/name`, t('Recipient'))} />
     <${Text} type="tel" ...${field(`${at}/phone`, t('Phone'))} />
@@ -51,5 +51,6 @@ export const AddressFields = ({ field, at = 'address' }) => html`
     <${Text} ...${field(`${at}/line1`, t('Street and number'))} />
     <${Text} ...${field(`${at}/line2`, t('Building, floor, room'))} />
     <${Text} ...${field(`${at}/postal_code`, t('Postal code'))} />
+    ${hasCompany && html`<${Text} ...${field(`${at}/company`, t('Company'))} />`}
   </div>
 `;

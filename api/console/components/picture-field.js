@@ -9,9 +9,9 @@ import { Field } from './fields.js';
 
 /**
  * `onInput` gets null when the picture is removed. `prepare` turns the chosen file into the one that is uploaded.
- * @param {import('./form.js').Bound & { help?: any, prepare?: (file: File) => Promise<Blob> }} props
+ * @param {import('./form.js').Bound & { help?: any, takesSvg?: boolean, prepare?: (file: File) => Promise<Blob> }} props
  */
-export function PictureField({ label, value, onInput, help, fault, prepare = productPicture }) {
+export function PictureField({ label, value, onInput, help, fault, takesSvg, prepare = productPicture }) {
   const [busy, setBusy] = useState(false);
   const [failure, setFailure] = useState('');
   // Other fields may change during the upload.
@@ -53,7 +53,12 @@ export function PictureField({ label, value, onInput, help, fault, prepare = pro
           onDrop=${drop}>
           ${value && !busy ? html`<img src=${`/media/${value}`} alt="" />` : html`<${Icon} name=${busy ? 'loader-circle' : 'image-plus'} />`}
           <span class="small dim">${value ? t('Replace the image') : t('Choose or drop an image')}</span>
-          <input type="file" accept="image/jpeg,image/png,image/webp,image/gif" ...${props} onChange=${choose} />
+          <input
+            type="file"
+            accept=${`image/jpeg,image/png,image/webp,image/gif${takesSvg ? ',image/svg+xml' : ''}`}
+            ...${props}
+            onChange=${choose}
+          />
           ${value && html`
             <${Tool} kind="quiet" icon="trash-2" label=${t('Remove {name}', { name: label })} onClick=${() => onInput(null)} />
           `}

@@ -11,7 +11,7 @@ const WEBP_SIDE_MAX = 16_383;
 
 /**
  * Returns a file in RGB that is never enlarged. JPEG is on white. A browser that cannot write the type writes PNG.
- * @param {ImageBitmap} picture @param {number} factor @param {string} type
+ * @param {ImageBitmap | HTMLImageElement} picture @param {number} factor @param {string} type
  */
 function converted(picture, factor, type) {
   const scale = Math.min(1, factor);
@@ -61,8 +61,19 @@ const LOGO_BYTES_MAX = 60 * 1_024;
 /** Pixels to which a larger one is scaled down. As PNG, they fit the API's limit even without compression. */
 const LOGO_PIXELS_MAX = 120_000;
 
+/** Returns an SVG file as PNG, which e-mails and invoices can show. As an image, it runs no script. @param {File} file */
+async function rasterised(file) {
+  const picture = Object.assign(new Image(), { src: `data:image/svg+xml,${encodeURIComponent(await file.text())}` });
+  await picture.decode();
+
+  const factor = Math.sqrt(LOGO_PIXELS_MAX / (picture.width * picture.height));
+  Object.assign(picture, { width: picture.width * factor, height: picture.height * factor });
+  return converted(picture, 1, 'image/png');
+}
+
 /** @param {File} file @returns {Promise<Blob>} */
 export async function logoPicture(file) {
+  if (file.type === 'image/svg+xml') return rasterised(file).catch(() => file);
   const isHeavy = file.type !== 'image/jpeg' && file.size > LOGO_BYTES_MAX;
   const picture = isHeavy && (await createImageBitmap(file).catch(() => undefined));
   if (!picture) return productPicture(file);

@@ -63,7 +63,7 @@ export const placeName = code =>
  * Returns an address on one line and in the order of its country, without its recipient.
  * @param {Partial<import('../types').Address>} address
  */
-export function addressText({ country = '', region, city = '', district, line1 = '', line2, postal_code }) {
+export function addressText({ company = '', country = '', region, city = '', district, line1 = '', line2, postal_code }) {
   const isChinese = country === 'CN' && isAtHome(country);
   const isLocal = isChinese || /(?!\p{Script=Latin})\p{L}/u.test(city + line1);
   const format = formatOf(country);
@@ -74,13 +74,14 @@ export function addressText({ country = '', region, city = '', district, line1 =
   const isRepeated = city === area || (city.length > 2 && layout.includes(city.toUpperCase()));
   /** @type {Record<string, string | null | undefined>} */
   const values = { 1: line1, 2: line2, D: district, C: isRepeated ? '' : city, S: area, Z: postal_code };
-  if (isChinese) return [placeName(country), area, values.C, district, line1, line2, postal_code].filter(Boolean).join(' ');
+  if (isChinese)
+    return [placeName(country), area, values.C, district, line1, line2, company, postal_code].filter(Boolean).join(' ');
   const lines = layout.split('\n').map(line => {
     const [start, ...parts] = line.split('%');
     const given = parts.filter(part => values[part[0]]);
     return start + given.map((part, at) => values[part[0]] + (at < given.length - 1 ? part.slice(1) : '')).join('');
   });
-  return [...lines, placeName(country)]
+  return [company, ...lines, placeName(country)]
     .map(line => line.trim())
     .filter(Boolean)
     .join(', ');

@@ -38,7 +38,7 @@ function minorOf({ rate, currency }) {
 function calls(easypost, from_address) {
   function createShipment({ to, lines }, more) {
     const { name, phone, city, country } = to;
-    const to_address = { name, phone, city, country, street1: to.line1, street2: to.line2, state: to.region?.slice(3), zip: to.postal_code };
+    const to_address = { name, company: to.company, phone, city, country, street1: to.line1, street2: to.line2, state: to.region?.slice(3), zip: to.postal_code };
     const grams = lines.reduce((sum, line) => sum + line.weight_g, 0);
     const weight = Math.ceil((BOX.weight + grams / GRAMS_PER_OUNCE) * 10) / 10;
     return easypost.Shipment.create({ from_address, to_address, parcel: { ...BOX, weight }, ...more });

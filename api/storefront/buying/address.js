@@ -1,14 +1,16 @@
 // A postal address as fields and as text.
 
-import { Select, Text } from '../../console/components/fields.js';
+import { Check, Select, Text } from '../../console/components/fields.js';
 import { t } from '../../console/lib/i18n.js';
 import { addressText, countries, formatOf, listedCode, placeName, regionsOf } from '../../console/lib/regions.js';
 import { html } from '../../console/lib/ui.js';
 import { EditForm, useForm } from './form.js';
 
-const FIELDS = ['name', 'phone', 'country', 'region', 'city', 'district', 'line1', 'line2', 'postal_code'];
+const FIELDS = ['name', 'company', 'phone', 'country', 'region', 'city', 'district', 'line1', 'line2', 'postal_code'];
 /** Countries with British postcodes but their own shipping fees, by postcode area. @type {Record<string, string>} */
 const CHANNEL_ISLANDS = { GY: 'GG', JE: 'JE' };
+/** A numeral, or “s/n” for a house without one. Chinese spells numbers out, and often names only a building. */
+const HOUSE_NUMBER = /[\p{N}\p{Script=Han}]|\bs\/n\b/iu;
 
 /** Returns the address among the values of a form. @param {Record<string, string>} values */
 export const addressIn = values =>
@@ -114,8 +116,52 @@ export const PlaceFields = ({ form, regions, served, home }) => html`
   </div>
 `;
 
-/** The country, the recipient, and then the fields in the order in which the country writes them. @param {PlaceProps} props */
-export function AddressFields({ form, regions, served, home }) {
+/** Asks about a missing house number, but does not insist: many houses have none. @param {Pick<PlaceProps, 'form'>} props */
+function StreetFields({ form }) {
+  const { line1 = '', line2 = '', unnumbered } = form.values;
+  const street = form.field('line1');
+  const question = t('Is the house number missing?');
+  const isConfirmed = !!line1 && unnumbered === line1;
+  // Autofill may put the number alone into the second line. That of a floor does not count.
+  const isInDoubt = !isConfirmed && !HOUSE_NUMBER.test(line1) && !/^\d+ ?[a-z]?$/i.test(line2.trim());
+
+  return html`
+    <div class="stack" style=${{ gridColumn: '1 / -1' }}>
+      <${Text}
+        label=${t('Street address')}
+        autocomplete="address-line1"
+        placeholder=${t('Street and house number')}
+        required
+        data-question=${isInDoubt ? question : undefined}
+        ...${street}
+      />
+      ${(isConfirmed || street.fault === question) && html`
+        <${Check}
+          label=${t('This address has no house number')}
+          value=${isConfirmed}
+          onInput=${(/** @type {boolean} */ isOn) => form.set({ line1, unnumbered: isOn ? line1 : '' })}
+        />
+      `}
+      <${Text}
+        label=${t('Apartment, floor, building')}
+        autocomplete="address-line2"
+        placeholder=${t('Optional')}
+        ...${form.field('line2')}
+      />
+    </div>
+  `;
+}
+
+/** @param {Pick<PlaceProps, 'form'> & { label: string }} props */
+export const CompanyField = ({ form, label }) => html`
+  <${Text} label=${label} autocomplete="organization" maxlength="200" placeholder=${t('Optional')} ...${form.field('company')} />
+`;
+
+/**
+ * The country, the recipient, and then the fields in the order in which the country writes them.
+ * @param {PlaceProps & { hasCompany?: boolean }} props
+ */
+export function AddressFields({ form, regions, served, home, hasCompany = true }) {
   const { country, district, postal_code } = form.values;
   const { fields = '', required = '', layout, postal_example: example = '', postal_kind: kind = '' } = formatOf(country);
   /** @type {Record<string, string>} */
@@ -133,17 +179,7 @@ export function AddressFields({ form, regions, served, home }) {
   };
   /** By their signs in a layout. Keys keep the inputs while autofill changes the country. @type {Record<string, any>} */
   const inputs = {
-    '%1': html`
-      <div key="street" style=${{ gridColumn: '1 / -1' }}>
-        <${Text}
-          label=${t('Street address')}
-          autocomplete="street-address"
-          placeholder=${t('Street, number, apartment')}
-          required
-          ...${form.field('line1')}
-        />
-      </div>
-    `,
+    '%1': html`<${StreetFields} key="street" form=${form} />`,
     '%D': Boolean(fields.includes('D') || district) && html`
       <${Text} key="district" label=${t('District')} autocomplete="address-level3" ...${need(false)} ...${form.field('district')} />
     `,
@@ -167,6 +203,7 @@ export function AddressFields({ form, regions, served, home }) {
       <${Text} label=${t('Name')} autocomplete="name" required ...${form.field('name')} />
       <${Text} label=${t('Phone')} type="tel" autocomplete="tel" ...${need(country === 'CN')} ...${form.field('phone')} />
     </div>
+    ${hasCompany && html`<${CompanyField} form=${form} label=${t('Company at this address')} />`}
     <div class="grid-2">${[...order].map(sign => inputs[sign])}</div>
   `;
 }

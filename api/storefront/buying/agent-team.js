@@ -18,12 +18,12 @@ const Members = ({ top, parent }) => html`
 `;
 
 /** @param {{ top: string, member: any }} props */
-function Member({ top, member: { id, name, tier, status, level, team, buyers } }) {
+function Member({ top, member: { id, name, tier_name, status, level, team, buyers } }) {
   const [isOpen, setOpen] = useState(false);
   return html`
     <span class="two-lines">
       <b dir="auto">${name}</b>
-      <small class="faint">${[tier, buyers.value > 0 && counted(t('Buyers'), buyers)].filter(Boolean).join(' · ')}</small>
+      <small class="faint">${[tier_name, buyers.value > 0 && counted(t('Buyers'), buyers)].filter(Boolean).join(' · ')}</small>
     </span>
     <${Badge}>${status !== 'ACTIVE' ? t('Inactive') : level === 1 ? t('Direct member') : t('Indirect member')}<//>
     ${team?.value > 0 && html`

@@ -83,7 +83,7 @@ function Portal({ agent, currencies, fragment, ...props }) {
         <h1 class="big">${t('Agent portal')}</h1>
         <p class="dim line" data-wrap>
           <bdi>${agent.name}</bdi>
-          ${agent.tier && html`<${Badge}>${agent.tier}<//>`}
+          ${agent.tier && html`<${Badge}>${agent.tier_name ?? agent.tier}<//>`}
         </p>
       </header>
       ${agent.status === 'INACTIVE' && html`

@@ -7,7 +7,7 @@ import { money } from '../../console/lib/format.js';
 import { isAtHome, t } from '../../console/lib/i18n.js';
 import { addressText } from '../../console/lib/regions.js';
 import { html, useEffect, useState } from '../../console/lib/ui.js';
-import { AddressFields, addressIn } from './address.js';
+import { AddressFields, CompanyField, addressIn } from './address.js';
 import { get, getFile, send } from './api.js';
 import { EditForm, useForm } from './form.js';
 import { Failure, useAction } from './page.js';
@@ -54,7 +54,7 @@ function fapiaoIn(values) {
 
 /** Returns the billing data among the values of a form. @param {Record<string, string>} values */
 export const billingIn = values => ({
-  address: values.has_address ? addressIn(values) : undefined,
+  address: values.has_address ? addressIn({ ...values, company: '' }) : undefined,
   company: values.company,
   vat_id: values.vat_id,
   fapiao: fapiaoIn(values),
@@ -63,13 +63,7 @@ export const billingIn = values => ({
 /** @param {{ form: Form, regions: string, home: string, vatNotice?: unknown }} props */
 const InvoiceFields = ({ form, regions, home, vatNotice }) => html`
   <div class="grid-2">
-    <${Text}
-      label=${t('Company')}
-      autocomplete="organization"
-      maxlength="200"
-      placeholder=${t('Optional')}
-      ...${form.field('company')}
-    />
+    <${CompanyField} form=${form} label=${t('Company')} />
     ${(!WITHOUT_VAT_IDS.includes(home) || form.values.country !== home || !!form.values.vat_id) && html`
       <${Text}
         label=${t('VAT ID')}
@@ -87,7 +81,7 @@ const InvoiceFields = ({ form, regions, home, vatNotice }) => html`
     value=${!!form.values.has_address}
     onInput=${(/** @type {boolean} */ isOn) => form.set({ has_address: isOn ? 'on' : '' })}
   />
-  ${form.values.has_address ? html`<${AddressFields} form=${form} regions=${regions} home=${home} />` : null}
+  ${form.values.has_address ? html`<${AddressFields} form=${form} regions=${regions} home=${home} hasCompany=${false} />` : null}
 `;
 
 /** @param {{ form: Form }} props */

@@ -15,10 +15,11 @@ function adviceFor(name) {
 }
 
 /** @param {HTMLInputElement} input */
-function faultOf({ required, value, validity, minLength }) {
+function faultOf({ required, value, validity, minLength, dataset }) {
   if (required && !value.trim()) return t('Please fill this in');
   if (validity.typeMismatch) return adviceFor('email');
   if (value.length < minLength) return t('Use at least {n} characters', { n: minLength });
+  return dataset.question;
 }
 
 /** @param {Record<string, string>} initial */
@@ -29,7 +30,12 @@ export function useForm(initial) {
   const ref = useRef(/** @type {any} */ (null));
   const marked = useRef(/** @type {unknown} */ (null));
   const { isBusy, problem, on, dismiss } = useAction();
-  useLayoutEffect(() => ref.current?.querySelector('[aria-invalid="true"]')?.focus(), [rejections]);
+  useLayoutEffect(() => {
+    const wrong = ref.current?.querySelector('[aria-invalid="true"]');
+    wrong?.focus();
+    // The error is below the field, which may be the last thing on the screen.
+    wrong?.scrollIntoView({ block: 'center' });
+  }, [rejections]);
 
   /** @param {(string | undefined)[][]} found names of fields with their errors */
   const mark = found => {

@@ -27,6 +27,8 @@ export const memory = {
   invite: slot(localStorage, 'invite'),
   /** The checkout form, which survives signing in and a change of language. */
   draft: slot(sessionStorage, 'draft'),
+  /** The contact form, until the shop has stored its message. */
+  enquiry: slot(sessionStorage, 'enquiry'),
   /** The id of the customer who has registered in this tab, and so was sent a link. */
   registered: slot(sessionStorage, 'registered'),
   /** The purpose and the fragment of the page that has left for WeChat. */

@@ -326,6 +326,12 @@ pub async fn create(client: &Client, categories: &BTreeMap<&str, String>) -> any
         let picture = upload(client, goods.code, goods.picture).await?;
         let key = format!("demo-product-{}", goods.code);
         let mut body = goods.body(category, &picture);
+        if goods.code == "GRN" {
+            let leaves = upload(client, "green-leaves", include_bytes!("pictures/leaves.webp")).await?;
+            let garden = upload(client, "garden", include_bytes!("pictures/garden.webp")).await?;
+            body["media"] =
+                json!([body["media"][0], {"hash": leaves, "alt": "Dry leaves"}, {"hash": garden, "alt": "The garden"}]);
+        }
         if goods.code == "PTD" {
             let maker = json!({
                 "name": "Dingshu Clay Studio", "postal_address": "8 Kiln Lane, 214221 Yixing, China",

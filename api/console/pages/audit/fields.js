@@ -309,6 +309,7 @@ export const otherFields = () => ({
   levels: t('Customer levels'),
   line: t('Line number'),
   line1: t('Street and number'),
+  company: t('Company'),
   line2: t('Building, floor, room'),
   line_quantity_max: t('Units of one item per order'),
   lines: t('Items'),

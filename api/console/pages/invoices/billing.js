@@ -76,7 +76,7 @@ function InvoiceFields({ field, at, delivery }) {
       <${Text} ...${field(`${at}vat_id`, t('VAT ID'))} />
     </div>
     <${Check} ...${address} onInput=${(/** @type {boolean} */ on) => address.onInput(on ? { ...delivery } : null)} />
-    ${address.value && html`<${AddressFields} field=${field} at=${`${at}address`} />`}
+    ${address.value && html`<${AddressFields} hasCompany=${false} field=${field} at=${`${at}address`} />`}
   `;
 }
 

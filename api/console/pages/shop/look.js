@@ -5,7 +5,7 @@ import { t } from '../../lib/i18n.js';
 import { logoPicture } from '../../lib/photos.js';
 import { route } from '../../lib/router.js';
 import { html, useEffect, useState } from '../../lib/ui.js';
-import { Parsed, Select, Text } from '../../components/fields.js';
+import { Check, Parsed, Select, Text } from '../../components/fields.js';
 import { MarkdownField } from '../../components/markdown.js';
 import { Card } from '../../components/page.js';
 import { PictureField } from '../../components/picture-field.js';
@@ -72,9 +72,9 @@ export default function Look() {
       ${look.isLoaded && html`
         <${Card} flush label=${t('Style')}>
           <div class="card-part stack">
-            <${PictureField} ...${look.field('logo')} prepare=${logoPicture} />
-            <${Presets} look=${look} />
+            <${PictureField} ...${look.field('logo')} prepare=${logoPicture} takesSvg />
             <${LogoAdvice} look=${look} />
+            <${Presets} look=${look} />
           </div>
           ${folds('colours', 'shapes')}
         <//>
@@ -98,6 +98,10 @@ function Footer({ look }) {
   const profiles = look.field('contact/social_links', t('Social media'));
   return html`
     <${Text} type="email" ...${look.field('contact/email', t('E-mail'))} />
+    <${Check}
+      ...${look.field('contact/form', t('Contact form'))}
+      help=${t('The footer links to it. Its messages appear under Enquiries.')}
+    />
     <${Text} type="tel" ...${look.field('contact/phone', t('Phone'))} />
     <${Text} lines=${3} ...${look.text('contact/address', t('Address'))} />
     <${Text} lines=${2} ...${look.text('contact/hours', t('Opening hours'))} />
@@ -119,7 +123,12 @@ function Footer({ look }) {
 
 /** @param {Props} props */
 const Sharing = ({ look }) => html`
-  <${PictureField} ...${look.field('icon')} prepare=${logoPicture} help=${t('A square image for browser tabs and home screens.')} />
+  <${PictureField}
+    ...${look.field('icon')}
+    prepare=${logoPicture}
+    takesSvg
+    help=${t('A square image for browser tabs and home screens.')}
+  />
   <${Text} ...${look.text('description')} />
   <${PictureField}
     ...${look.field('share_picture')}

@@ -1,16 +1,15 @@
 // The storefront's own texts in one language, and the merchant's replacements for them.
 
-import { send, useResource } from '../../lib/api.js';
+import { useResource } from '../../lib/api.js';
 import { t } from '../../lib/i18n.js';
 import { route, setQuery } from '../../lib/router.js';
 import { may } from '../../lib/session.js';
 import { html, useState } from '../../lib/ui.js';
-import { useEditor } from '../../components/edit.js';
 import { Check, Select, Text } from '../../components/fields.js';
 import { Card, UnloadedCard } from '../../components/page.js';
 import { Empty } from '../../components/state.js';
 import { languageOptions, useShopLanguages } from '../../components/translations.js';
-import { WordsPage } from './words-frame.js';
+import { WordsPage, nameOf, useTextsEditor } from './words-frame.js';
 
 /** Rows that are shown at first, and added by each click. */
 const ROWS = 40;
@@ -26,9 +25,6 @@ export default function Words() {
     <//>
   `;
 }
-
-/** A key may contain a slash, and the name of a field may not. */
-const nameOf = encodeURIComponent;
 
 /** The texts that merchants replace most often, by where buyers see them. @returns {[place: string, keys: string[]][]} */
 const commonTexts = () => [
@@ -60,18 +56,8 @@ function Editor({ language, offered }) {
   /** @type {ShopText[]} */
   const texts = all.data?.data ?? [];
   const saved = stored.data?.texts ?? {};
-  const loaded = {
-    ...Object.fromEntries(texts.map(({ key }) => [nameOf(key), saved[key] ?? ''])),
-    version: stored.data?.version,
-  };
-  const editor = useEditor(loaded, {
-    path,
-    fieldAt: pointer => nameOf(pointer.replace('/texts/', '').replaceAll('~1', '/').replaceAll('~0', '~')),
-    send: (changes, version) => {
-      const next = texts.map(({ key }) => [key, changes[nameOf(key)] ?? saved[key]]).filter(([, text]) => text);
-      return send('PUT', path, { texts: Object.fromEntries(next) }, { version });
-    },
-  });
+  const keys = texts.map(one => one.key);
+  const editor = useTextsEditor(path, 'texts', stored.data, keys);
   if (!stored.data || !all.data) return html`<${UnloadedCard} error=${stored.error ?? all.error} rows=${9} />`;
 
   const { q = '' } = route.value.query;

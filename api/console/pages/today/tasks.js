@@ -60,6 +60,7 @@ const useFulfilmentTasks = (
     aftersales_to_inspect: inspect,
     aftersales_overdue: overdue,
     aftersales_unpaid: unpaid,
+    enquiries_open: asked,
     revocations_open: revoked,
     revocations_to_refund: due,
   },
@@ -67,6 +68,7 @@ const useFulfilmentTasks = (
 ) => [
   useTask('/shipments/late', { limit: 10 }, 'triangle-alert', n => t('order shipping late|orders shipping late', { n })),
   useTroubledParcels(),
+  { count: asked, label: t('enquiry to answer|enquiries to answer', { n: asked }), to: href('/enquiries'), icon: 'inbox' },
   {
     count: revoked,
     label: t('withdrawal from an order|withdrawals from orders', { n: revoked }),

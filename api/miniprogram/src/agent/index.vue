@@ -70,7 +70,7 @@ function show(code: string) {
       <view class="hero">
         <view class="headline clamp">{{ page.data.agent.name }}</view>
         <view class="small">
-          {{ page.data.agent.tier ?? '代理' }} · 客户 {{ headcount(page.data.agent.buyers) }} 人 · 团队
+          {{ page.data.agent.tier_name ?? '代理' }} · 客户 {{ headcount(page.data.agent.buyers) }} 人 · 团队
           {{ headcount(page.data.agent.team) }} 人
         </view>
       </view>

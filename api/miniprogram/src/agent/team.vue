@@ -45,7 +45,7 @@ const { list, current, select } = useTabs(
           <view>
             {{ person.name }}
             <text v-if="person.status === 'INACTIVE'" class="tag">已停用</text>
-            <text v-else-if="person.tier" class="tag">{{ person.tier }}</text>
+            <text v-else-if="person.tier" class="tag">{{ person.tier_name }}</text>
           </view>
           <view class="small dim">{{ dateTime(person.created_at).slice(0, 10) }} {{ person.id ? '加入' : '注册' }}</view>
         </view>

@@ -21,6 +21,7 @@ const form = reactive<Address>({
   line1: '',
   line2: '',
   postal_code: '',
+  company: '',
 });
 const isDefault = ref(false);
 const isPicking = ref(false);
@@ -98,6 +99,10 @@ async function remove() {
       <view class="cell">
         <view class="label">详细地址</view>
         <input v-model="form.line1" class="input" :maxlength="100" placeholder="街道、小区、门牌号" />
+      </view>
+      <view class="cell">
+        <view class="label">公司</view>
+        <input v-model="form.company" class="input" :maxlength="100" placeholder="选填" />
       </view>
     </view>
     <view class="card row between" @click="isDefault = !isDefault">

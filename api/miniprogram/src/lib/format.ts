@@ -33,8 +33,8 @@ export const provinceName = (region?: string | null): string =>
 export const regionOf = (province: string): string => `CN-${PROVINCES.find(row => row[2] === province)?.[0]}`;
 
 /** A municipality is both province and city, and is named once. */
-export const addressText = ({ region, city, district, line1, line2 }: Partial<Address>): string =>
-  Array.from(new Set([provinceName(region), city, district, line1, line2]))
+export const addressText = ({ region, city, district, line1, line2, company }: Partial<Address>): string =>
+  Array.from(new Set([provinceName(region), city, district, line1, line2, company]))
     .filter(Boolean)
     .join(' ');
 

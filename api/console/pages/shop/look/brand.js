@@ -32,7 +32,7 @@ const textOn = (/** @type {string} */ ground) =>
 /** Side of the square in which a logo's colours are read, in pixels. */
 const SAMPLE_SIDE = 48;
 
-/** Returns the colours of a logo's pixels, or none if it has a background of its own. @param {string} hash */
+/** Returns the colours of a logo's opaque pixels. @param {string} hash */
 async function inksOf(hash) {
   const picture = Object.assign(new Image(), { src: `/media/${hash}` });
   await picture.decode();
@@ -42,8 +42,7 @@ async function inksOf(hash) {
   context.drawImage(picture, 0, 0, SAMPLE_SIDE, SAMPLE_SIDE);
   const pixels = new DataView(context.getImageData(0, 0, SAMPLE_SIDE, SAMPLE_SIDE).data.buffer);
   const all = Array.from({ length: SAMPLE_SIDE ** 2 }, (_, n) => pixels.getUint32(4 * n));
-  const inks = all.filter(pixel => pixel % 256 > 127).map(pixel => `#${(pixel >>> 8).toString(16).padStart(6, '0')}`);
-  return inks.length < 0.7 * all.length ? inks : [];
+  return all.filter(pixel => pixel % 256 > 127).map(pixel => `#${(pixel >>> 8).toString(16).padStart(6, '0')}`);
 }
 
 /** Offers another header if most of the logo vanishes on the present one. @param {{ look: LookEditor }} props */
@@ -63,7 +62,9 @@ export function LogoAdvice({ look }) {
   );
   const header = [colours.header, colours.background, BACKGROUND].find(isColour);
   const lost = sample.inks.filter(ink => contrast(ink, header) < 2);
-  if (sample.logo !== logo || lost.length <= sample.inks.length / 2) return null;
+  // A background of its own may blend in, as long as something on it stays visible.
+  const hasBackground = sample.inks.length >= 0.7 * SAMPLE_SIDE ** 2;
+  if (sample.logo !== logo || lost.length <= sample.inks.length * (hasBackground ? 0.98 : 0.5)) return null;
   const isDark = textOn(header) === '#ffffff';
   return html`
     <${Banner} tone="warn" text=${t('Your logo is hard to see on the header.')}>
