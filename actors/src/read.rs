@@ -11,7 +11,7 @@ use agora_apply::{
     schema::{self, Moves},
 };
 use agora_domain::{
-    Account, AccountId, Answer, Change, Claim, Entity, Kind, Order, OrderId, OrderStatus, Sku, SkuId, Uid,
+    Account, AccountId, AccountKind, Answer, Change, Claim, Entity, Kind, Order, OrderId, OrderStatus, Sku, SkuId, Uid,
     claim::SKU_CODES,
     fact::{EntryFact, Fact},
     ledger::LedgerRow,
@@ -47,6 +47,7 @@ mod country;
 mod documents;
 mod entities;
 mod events;
+mod gift_cards;
 mod identities;
 mod inherited;
 mod latest_movements;
@@ -89,6 +90,7 @@ pub use audit::{AuditEvent, AuditFilter, AuditRecord, EarlierState};
 pub use books::BooksScan;
 pub use entities::StoredEntity;
 pub use events::{EventLookup, FoundEvents};
+pub use gift_cards::StoredGiftCard;
 pub use ledger::PlacedPosting;
 pub(crate) use other_account::OtherAccount;
 pub use past::{PastError, PastStock, ShopPast};
@@ -228,17 +230,27 @@ impl ReadView {
         Ok(self.entity::<Quota>(Kind::Quota, quota.id().0)?.map_or(0, |quota| quota.used))
     }
 
-    fn entities<T: Entity>(&self, kind: Kind, after: Option<u128>, limit: usize) -> Result<RowPage<T>> {
+    fn entities<T: Entity>(
+        &self,
+        kind: Kind,
+        after: Option<u128>,
+        limit: usize,
+        is_listed: &dyn Fn(&T) -> Result<bool>,
+    ) -> Result<RowPage<T>> {
         let limit = limit.clamp(1, PAGE_MAX);
         let last = key::prefix_end(&[kind as u8]).unwrap_or_default();
         let first = after.map_or_else(|| vec![kind as u8], |id| schema::entity(kind, id).to_vec());
         let from = if after.is_some() { Bound::Excluded(first.as_slice()) } else { Bound::Included(first.as_slice()) };
         let mut items = Vec::new();
         for row in self.view.scan(Keyspace::Entity, from, Bound::Excluded(&last), false) {
+            let entity: T = schema::decode_entity(&row?.1)?.0;
+            if !is_listed(&entity)? {
+                continue;
+            }
             if items.len() == limit {
                 return Ok(RowPage { items, more: true });
             }
-            items.push(schema::decode_entity(&row?.1)?.0);
+            items.push(entity);
         }
         Ok(RowPage { items, more: false })
     }
@@ -265,23 +277,25 @@ impl ReadView {
     /// # Errors
     /// Storage errors.
     pub fn skus(&self, after: Option<SkuId>, limit: usize) -> Result<RowPage<Sku>> {
-        self.entities(Kind::Sku, after.map(|id| id.0.0), limit)
+        self.entities(Kind::Sku, after.map(|id| id.0.0), limit, &|_: &Sku| Ok(true))
     }
 
-    /// Returns an account by its id.
+    /// Returns an account by its id, unless it is that of a gift card.
     ///
     /// # Errors
     /// Storage errors.
     pub fn account(&self, id: AccountId) -> Result<Option<Account>> {
-        self.entity(Kind::Account, id.0.0)
+        let account: Option<Account> = self.entity(Kind::Account, id.0.0)?;
+        Ok(account.filter(|account| account.kind != AccountKind::GiftCard))
     }
 
-    /// Returns a page of accounts, oldest first.
+    /// Returns a page of accounts, oldest first, without those of gift cards.
     ///
     /// # Errors
     /// Storage errors.
     pub fn accounts(&self, after: Option<AccountId>, limit: usize) -> Result<RowPage<Account>> {
-        self.entities(Kind::Account, after.map(|id| id.0.0), limit)
+        let is_listed = |account: &Account| -> Result<bool> { Ok(account.kind != AccountKind::GiftCard) };
+        self.entities(Kind::Account, after.map(|id| id.0.0), limit, &is_listed)
     }
 
     /// Returns an order by its id.

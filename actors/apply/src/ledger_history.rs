@@ -67,12 +67,15 @@ impl Posting {
 }
 
 /// Returns the account in which reports include an account: all wallets are one, because there may
-/// be millions of them, and so are the same accounts of all agents.
+/// be millions of them, and so are all gift cards and the same accounts of all agents.
 pub fn summary_account(mut account: LedgerAccount) -> LedgerAccount {
     if let Some(agent) = account.agent_mut() {
         *agent = Uid(0);
     }
-    if let LedgerAccount::Wallet(_) = account { LedgerAccount::Wallet(AccountId::NOBODY) } else { account }
+    if let LedgerAccount::Wallet(holder) | LedgerAccount::GiftCard(holder) = &mut account {
+        *holder = AccountId::NOBODY;
+    }
+    account
 }
 
 fn encode_postings(postings: &[Posting]) -> Vec<u8> {

@@ -33,7 +33,7 @@ fn money_is_posted(transaction: &Transaction) -> std::result::Result<(), Impossi
     }
     for leg in &transaction.legs {
         // A wallet is a debt of the shop: money added to it is a credit, which is a negative leg.
-        if let LedgerAccount::Wallet(id) = leg.account {
+        if let LedgerAccount::Wallet(id) | LedgerAccount::GiftCard(id) = leg.account {
             *open.entry((id, leg.amount.currency)).or_default() += i128::from(leg.amount.minor);
         }
     }

@@ -1,4 +1,4 @@
-//! An account of a customer or of the shop, with one wallet per currency.
+//! An account of a customer, of the shop or of a gift card, with one wallet per currency.
 //!
 //! Invariant: held money never exceeds the balance, so a granted payment can always be booked.
 
@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     entity::{At, Entity, Impossible, Kind},
     id::{AccountId, OrderId},
+    ledger::LedgerAccount,
     money::{AMOUNT_MINOR_MAX, Currency, Money},
 };
 
@@ -19,6 +20,8 @@ pub const CURRENCIES_MAX: usize = 16;
 pub enum AccountKind {
     Customer,
     House,
+    /// Has the money of the gift card with the same id. Used from feature level 9.
+    GiftCard,
 }
 
 /// The money of an account in one currency, in minor units.
@@ -68,6 +71,13 @@ impl Account {
     /// Returns the wallet of a currency, or an empty one if the account has none.
     pub fn wallet(&self, currency: Currency) -> Wallet {
         self.wallets.get(&currency).copied().unwrap_or_default()
+    }
+
+    pub fn ledger_account(&self) -> LedgerAccount {
+        match self.kind {
+            AccountKind::Customer | AccountKind::House => LedgerAccount::Wallet(self.id),
+            AccountKind::GiftCard => LedgerAccount::GiftCard(self.id),
+        }
     }
 
     /// Changes the pending amounts of a wallet: `taken` and `coming` are the factors by which
@@ -200,6 +210,10 @@ impl Entity for Account {
     fn decide(state: Option<&Self>, command: &AccountCommand) -> Result<Vec<AccountEvent>, AccountRefusal> {
         let account = state.ok_or(AccountRefusal::NotFound)?;
         let event = match command {
+            // An id can be guessed, so it must not be enough to spend a card.
+            AccountCommand::Use | AccountCommand::Hold { .. } if account.kind == AccountKind::GiftCard => {
+                return Err(AccountRefusal::NotFound);
+            }
             AccountCommand::Use => return Ok(Vec::new()),
             AccountCommand::Adjust { amount, reason } => {
                 if amount.minor < 0 {

@@ -62,6 +62,10 @@ pub enum LedgerAccount {
     WithdrawalInProgress(Uid),
     /// Reversed commissions that an agent owes.
     AgentReceivable(Uid),
+    /// The shop's debt to the holder of a gift card. Used from feature level 9, like all following accounts.
+    GiftCard(AccountId),
+    /// The contra account for gift cards that are issued, imported or corrected.
+    GiftCardFunding,
 }
 
 /// One debit or credit of a posting.
@@ -87,11 +91,11 @@ pub struct LedgerRow {
 
 impl LedgerAccount {
     /// Returns the 128-bit row id: a tag and the currency, for a wallet the account's id
-    /// combined with the currency, and for an agent a hash of tag, currency and id.
+    /// combined with the currency, and for an agent or a gift card a hash of tag, currency and id.
     pub fn row_id(self, currency: Currency) -> u128 {
         let letters = currency.as_str().bytes().fold(0u128, |sum, byte| sum << 8 | u128::from(byte));
-        let of_agent = |tag: u128, agent: Uid| {
-            Uid::hash_of([(tag << 32 | letters).to_be_bytes(), agent.0.to_be_bytes()].as_flattened()).0
+        let hashed = |tag: u128, owner: Uid| {
+            Uid::hash_of([(tag << 32 | letters).to_be_bytes(), owner.0.to_be_bytes()].as_flattened()).0
         };
         match self {
             Self::Wallet(account) => account.0.0 ^ letters << 104,
@@ -113,11 +117,13 @@ impl LedgerAccount {
             Self::RoundingDifferences => 16 << 32 | letters,
             Self::CommissionExpense => 17 << 32 | letters,
             Self::WithdrawalFee => 18 << 32 | letters,
-            Self::CommissionPending(agent) => of_agent(19, agent),
-            Self::CommissionFrozen(agent) => of_agent(20, agent),
-            Self::CommissionAvailable(agent) => of_agent(21, agent),
-            Self::WithdrawalInProgress(agent) => of_agent(22, agent),
-            Self::AgentReceivable(agent) => of_agent(23, agent),
+            Self::CommissionPending(agent) => hashed(19, agent),
+            Self::CommissionFrozen(agent) => hashed(20, agent),
+            Self::CommissionAvailable(agent) => hashed(21, agent),
+            Self::WithdrawalInProgress(agent) => hashed(22, agent),
+            Self::AgentReceivable(agent) => hashed(23, agent),
+            Self::GiftCard(card) => hashed(24, card.0),
+            Self::GiftCardFunding => 25 << 32 | letters,
         }
     }
 
@@ -140,9 +146,11 @@ impl LedgerAccount {
 
 impl PaymentMethod {
     /// Returns the account that a buyer's payment debits, and that the payout of a refund credits.
+    /// For a gift card, `buyer` is the account of the card.
     pub fn payout_account(self, buyer: AccountId) -> LedgerAccount {
         match self {
             Self::Balance => LedgerAccount::Wallet(buyer),
+            Self::GiftCard => LedgerAccount::GiftCard(buyer),
             Self::CashOnDelivery => LedgerAccount::Cash,
             Self::BankTransfer => LedgerAccount::Bank,
             Self::Mock

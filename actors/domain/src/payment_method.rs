@@ -7,7 +7,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error};
 
 use crate::document::{PAYMENTS_LEVEL, SELLING_LEVEL, TERMS_LEVEL};
 
-/// The names of [`PaymentMethod::ALL`], then the forms of all others for messages.
+/// The names of [`PaymentMethod::ALL`], then that of gift cards and the forms of all others for messages.
 const NAMES: &[&str] = &[
     "balance",
     "cash_on_delivery",
@@ -18,6 +18,7 @@ const NAMES: &[&str] = &[
     "stripe",
     "paypal",
     "unionpay",
+    "gift_card",
     "app_N",
     "manual_N",
 ];
@@ -38,6 +39,8 @@ pub enum PaymentMethod {
     Stripe,
     Paypal,
     Unionpay,
+    /// Pays only with the code of a card, so no shop offers it among its methods.
+    GiftCard,
     /// A method of the shop's own whose money an app collects, from 1 to [`Self::OWN_MAX`].
     App(u8),
     /// A method of the shop's own that works like a bank transfer, from 1 to [`Self::OWN_MAX`].
@@ -45,7 +48,7 @@ pub enum PaymentMethod {
 }
 
 impl PaymentMethod {
-    /// The built-in methods.
+    /// The built-in methods that a shop can offer.
     pub const ALL: [Self; 9] = [
         Self::Balance,
         Self::CashOnDelivery,
@@ -64,7 +67,7 @@ impl PaymentMethod {
 
     /// Returns the built-in methods, and all that a shop can define.
     pub fn every() -> impl Iterator<Item = Self> {
-        Self::ALL.into_iter().chain(Self::apps()).chain((1..=Self::OWN_MAX).map(Self::Manual))
+        Self::ALL.into_iter().chain([Self::GiftCard]).chain(Self::apps()).chain((1..=Self::OWN_MAX).map(Self::Manual))
     }
 
     pub fn apps() -> impl Iterator<Item = Self> {
@@ -83,6 +86,7 @@ impl PaymentMethod {
             Self::Stripe => 6,
             Self::Paypal => 7,
             Self::Unionpay => 8,
+            Self::GiftCard => 9,
             Self::App(own) => FIRST_OWN + own - 1,
             Self::Manual(own) => FIRST_OWN + Self::OWN_MAX + own - 1,
         })
@@ -138,7 +142,7 @@ impl PaymentMethod {
     /// Returns the lane of the calls to the provider. Stored in rows: never change a number.
     pub fn lane(self) -> Option<u16> {
         match self {
-            Self::Balance | Self::CashOnDelivery | Self::BankTransfer | Self::Manual(_) => None,
+            Self::Balance | Self::CashOnDelivery | Self::GiftCard | Self::BankTransfer | Self::Manual(_) => None,
             Self::Mock => Some(16),
             Self::Wechat => Some(17),
             Self::Alipay => Some(18),
@@ -167,7 +171,7 @@ impl PaymentMethod {
         match self {
             Self::Balance | Self::CashOnDelivery | Self::BankTransfer | Self::Mock => SELLING_LEVEL,
             Self::Wechat | Self::Alipay | Self::Stripe => PAYMENTS_LEVEL,
-            Self::Paypal | Self::Unionpay | Self::App(_) | Self::Manual(_) => TERMS_LEVEL,
+            Self::Paypal | Self::Unionpay | Self::GiftCard | Self::App(_) | Self::Manual(_) => TERMS_LEVEL,
         }
     }
 }

@@ -88,6 +88,7 @@ impl Inspected for Order {
             OrderCommand::CloseAndReduce { .. } => "CLOSE_AND_REDUCE",
             OrderCommand::CorrectTax(_) => "CORRECT_TAX",
             OrderCommand::Postpone { .. } => "POSTPONE",
+            OrderCommand::PayByCard { .. } => "PAY",
             OrderCommand::Staff(_) => "STAFF_ACTION",
             OrderCommand::WithRefundId(_, command) => return Self::command_name(command),
         })

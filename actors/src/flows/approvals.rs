@@ -1,7 +1,8 @@
 //! Credits to wallets, payouts by hand, and the daily allowances of those who give money away alone.
 
+use agora_apply::schema;
 use agora_domain::{
-    AccountCommand, AccountId, Money, OrderId, OrderStatus, QuotaCommand, Uid,
+    Account, AccountCommand, AccountId, AccountKind, Money, OrderId, OrderStatus, QuotaCommand, Rejection, Uid,
     buyers::Customer,
     document::{CodedRefusal, DocumentRequest, RefusalCode},
     ledger::{self, LedgerAccount},
@@ -106,6 +107,10 @@ pub(super) async fn adjust_wallet(
     amount: Money,
     reason: &str,
 ) -> FlowResult<Decided> {
+    let holder: Option<Account> = schema::load(checkout.rows.as_ref(), account.0.0)?;
+    if holder.is_some_and(|holder| holder.kind == AccountKind::GiftCard) {
+        return Err(refuse(checkout, Rejection::AccountNotFound(account)));
+    }
     if amount.minor > 0 {
         let view = ReadView::of(checkout.rows.as_ref())?;
         if let Some(customer) = view.content::<Customer>(account.0)? {

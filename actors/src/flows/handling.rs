@@ -1,9 +1,14 @@
 //! How flows find goods that are not counted, need no shipping or allow backorders.
 
-use agora_domain::{SkuId, catalogue::Handling};
+use agora_domain::{
+    SkuId,
+    catalogue::Handling,
+    document::{CodedRefusal, RefusalCode},
+};
+use serde_json::json;
 
 use crate::{
-    checkout::{Checkout, FlowResult},
+    checkout::{Checkout, FlowResult, Halt},
     read::ReadView,
 };
 
@@ -16,6 +21,16 @@ impl Checkout<'_> {
     /// quote then reports the error.
     pub(super) fn has_own_handling(&self, items: &[(SkuId, u32)]) -> bool {
         items.iter().any(|(sku, _)| self.handling_of(*sku).ok() != Some(Handling::default()))
+    }
+
+    pub(super) fn check_no_gift_card(&self, sku: SkuId) -> FlowResult<()> {
+        if !self.handling_of(sku)?.is_gift_card {
+            return Ok(());
+        }
+
+        let detail = format!("{sku} is a gift card, which no bundle, restock or exchange can have: order it by itself");
+        let details = json!({"sku_id": sku.to_string(), "sku_ids": [sku.to_string()], "reason": "GIFT_CARD"});
+        Err(Halt::Refuse(CodedRefusal::new(RefusalCode::SkuNotSellable, detail, &details).into(), 0))
     }
 
     /// Removes the goods whose stock is not counted.

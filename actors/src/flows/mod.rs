@@ -25,6 +25,9 @@ mod document_grants;
 mod documents;
 mod field_corrections;
 mod flat_fees;
+mod gift_card_money;
+mod gift_card_sales;
+mod gift_cards;
 mod handling;
 mod holdings;
 mod languages;
@@ -85,7 +88,7 @@ use agora_domain::{
     content::Page,
     document::{DocumentBody, DocumentOperation},
     order::{PaymentMethod, Provider},
-    payments::WalletCredit,
+    payments::{GiftCard, WalletCredit},
     stock::Reservation,
     transaction::Outcome,
 };
@@ -134,6 +137,9 @@ impl Checkout<'_> {
             }
             if is_automated {
                 Box::pin(automations::start(self, |order| order.adds_to().is_some(), &mut decided)).await?;
+            }
+            if gift_card_sales::changed_in(&decided).next().is_some() {
+                Box::pin(gift_card_sales::follow(self, &mut decided)).await?;
             }
             if agents::order_changes::concern_agents(&decided) {
                 Box::pin(agents::order_changes::book(self, &mut decided)).await?;
@@ -246,6 +252,9 @@ async fn flow(checkout: &Checkout<'_>, command: &Command, round: Round) -> FlowR
         }
         Command::Document(request) if request.kind == WalletCredit::KIND.number => {
             Box::pin(approvals::review_credit(checkout, request)).await
+        }
+        Command::Document(request) if request.kind == GiftCard::KIND.number => {
+            Box::pin(gift_cards::request(checkout, request)).await
         }
         Command::Document(request) if request.kind == Withdrawal::KIND.number => {
             Box::pin(agents::withdrawals::request(checkout, request)).await

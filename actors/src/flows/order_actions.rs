@@ -21,6 +21,7 @@ use crate::{
         approvals,
         automation_holds::{check_not_reviewed, hold_for_staff},
         field_corrections::correct_values,
+        gift_cards,
         order_steps::{OrderStep, add_step, levels_for, move_order, use_additions},
         receipts::record,
         tax_corrections::correct_tax,
@@ -34,6 +35,7 @@ pub(super) async fn request(checkout: &Checkout<'_>, id: OrderId, action: &Order
         OrderAction::Pay(payment) => return Box::pin(record(checkout, id, payment, None, false)).await,
         OrderAction::PayOnDelivery { expected_total } => OrderCommand::PayOnDelivery { expected_total },
         OrderAction::ChangeAddress(address) => return Box::pin(change_address(checkout, id, address)).await,
+        OrderAction::PayByCard(card) => return Box::pin(gift_cards::pay(checkout, id, card)).await,
         OrderAction::ProcessDue => due_command(checkout, id)?,
         OrderAction::Staff(StaffOrderAction::Close) if checkout.journal.feature_level() >= AUDIT_LEVEL => {
             let policies = Arc::clone(&checkout.applied_rules()?.policies);

@@ -17,6 +17,7 @@ use crate::{
     flows::{
         coupon_claims::{claim_again, deferred_uses, take_back_coupon},
         documents::perform,
+        gift_card_money,
         holdings::{present_limits, quota_amounts, take_turn},
         order_revival::{check_revivable, check_shared_limits},
         order_stock::{move_stock, reserve_again},
@@ -144,12 +145,15 @@ impl StepEffects<'_> {
         Ok(coupons_returned)
     }
 
-    async fn settle(&mut self, Settlement { wallet, legs, refunded }: Settlement) -> FlowResult<()> {
+    async fn settle(&mut self, Settlement { wallet, legs, refunded, cards }: Settlement) -> FlowResult<()> {
         for command in wallet {
             change_account(self.checkout, self.order.account, command, self.decided).await?;
         }
         for (payment, amount) in refunded {
             Box::pin(count_refund(self.checkout, payment, amount, self.decided)).await?;
+        }
+        if !cards.is_empty() {
+            Box::pin(gift_card_money::settle(self.checkout, self.order, cards, self.decided)).await?;
         }
         self.decided.legs.extend(legs);
         Ok(())

@@ -92,7 +92,7 @@ pub(super) async fn refund(
     let recorded = step.after.refunds().find(|refund| refund.id == request.id).cloned();
     let refund = recorded.map_or_else(|| step.after.plan_refund(&request, &rules.policies), Ok);
     let refund = refund.map_err(|refusal| failed(refusal.detail))?;
-    for payment in refund.payouts.iter().filter(|_| request.to_wallet).filter_map(|payout| payout.payment) {
+    for payment in refund.payouts.iter().filter(|_| request.to.is_some()).filter_map(|payout| payout.payment) {
         let payment = ReadView::of(checkout.rows.as_ref())?.content::<Payment>(payment)?;
         payment.as_ref().map_or(Ok(()), Payment::check_no_excess).map_err(|why| refuse(checkout, why))?;
     }

@@ -32,6 +32,11 @@ pub(super) async fn place(
     wanted: &[ReplacementLine],
     decided: &mut Decided,
 ) -> FlowResult<OrderId> {
+    for line in wanted {
+        checkout.check_no_gift_card(line.sku)?;
+        checkout.check_no_gift_card(original.lines[line.line_id as usize - 1].sku)?;
+    }
+
     let rules = checkout.applied_rules()?;
     let lines = priced_lines(checkout, original, wanted)?;
     let contents = contents_of(original, wanted, &rules.policies);

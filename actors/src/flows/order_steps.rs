@@ -19,6 +19,7 @@ use crate::{
     flows::{
         document_grants::failed,
         documents::create,
+        gift_card_money::{check_unspent, plan_revocations},
         order_effects::{StepEffects, end_attempts},
         order_revival::lock_if_expired,
         shipping_reports::{concerns_wechat, report_step},
@@ -151,10 +152,12 @@ pub(super) async fn add_step(
         | OrderCommand::Remove { .. }
         | OrderCommand::CloseAndReduce { .. }
         | OrderCommand::Postpone { .. }
+        | OrderCommand::PayByCard { .. }
         | OrderCommand::WithRefundId(..) => (None, None),
     };
     // A lost dispute books the postings of these commands as its own expense.
     let may_be_chargeback = matches!(command, OrderCommand::Reverse { .. } | OrderCommand::PayOut(_));
+    let is_by_provider = matches!(command, OrderCommand::Reverse { .. } | OrderCommand::UndoRefund { .. });
     let (before, mut events) = decide_step(checkout, id, command, decided).await?;
     add_transfer_grace(checkout, &before, &mut events)?;
     if checkout.journal.feature_level() < TERMS_LEVEL {
@@ -179,6 +182,12 @@ pub(super) async fn add_step(
                 document.round_payouts(refund.id, after);
             }
             Box::pin(create(checkout, refund.id, document.as_ref(), decided)).await?;
+        }
+    }
+    for &line_id in step.after.gift_card_lines().iter().filter(|_| !is_by_provider) {
+        // Callers that have another way, such as a statutory withdrawal, need this refusal from the step.
+        if step.after.gift_card_value_minor(line_id) < step.before.gift_card_value_minor(line_id) {
+            check_unspent(checkout, &plan_revocations(checkout, &step.after, line_id)?.0)?;
         }
     }
     if concerns_wechat(&step.before, &step.after) {

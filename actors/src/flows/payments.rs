@@ -82,16 +82,20 @@ async fn start(checkout: &Checkout<'_>, request: &NewPayment, choices: &AttemptC
         return Err(Halt::NotNow(Kind::Order, order.id.0.0));
     }
     let may_wait = order.status() == OrderStatus::AwaitingBalance && checkout.journal.feature_level() >= AUDIT_LEVEL;
-    if may_wait && provider.is_like_transfer() {
+    let has_flash_sale = order.bill().is_some_and(|bill| bill.promotions.iter().any(|applied| applied.is_flash_sale));
+    let follows_card = order.status().awaits_payment() && order.paying_cards().next().is_some() && !has_flash_sale;
+    let mut until_ms = order.pay_until_ms();
+    if (may_wait || follows_card) && provider.is_like_transfer() {
         let grace_ms = agreed_settings(checkout, order.id)?.bank_transfer_overtime.ms;
-        Box::pin(add_step(checkout, order.id, OrderCommand::AwaitTransfer { grace_ms }, &mut decided)).await?;
+        let step =
+            Box::pin(add_step(checkout, order.id, OrderCommand::AwaitTransfer { grace_ms }, &mut decided)).await?;
+        until_ms = step.after.pay_until_ms();
     }
     let huabei =
         choices.huabei_months.map(|months| options.huabei_plan(months, amount)).transpose().map_err(refused)?;
     let may_round = checkout.journal.feature_level() >= AUDIT_LEVEL;
     let rounding_minor = if may_round { provider.remainder_minor(amount) } else { 0 };
-    let expires_at =
-        timestamp(order.pay_until_ms().unwrap_or(checkout.now_ms.saturating_add_unsigned(checkout.order_ttl_ms)))?;
+    let expires_at = timestamp(until_ms.unwrap_or(checkout.now_ms.saturating_add_unsigned(checkout.order_ttl_ms)))?;
     let request = NewPayment { instalment: order.instalment_due(), ..request.clone() };
     let payment = Payment::new(request, order.account, account, amount, expires_at, checkout.now_ms);
     let payment = Payment { huabei, rounding_minor, app_id, test: has_test_keys(checkout, account)?, ..payment };

@@ -308,6 +308,7 @@ pub(super) fn parts(checkout: &Checkout<'_>, quote: Quote, holdings: Holdings) -
         .chain(quote.delivery_days.map(Part::DeliveryDays))
         .chain(Part::fields(quote.order_fields, quote.priced.fields))
         .chain(quote.rates.origins().map(Part::Rates))
+        .chain(Some(quote.priced.gift_card_lines).filter(|lines| !lines.is_empty()).map(Part::GiftCardLines))
         .chain(quote.address.map(Box::new).map(Part::Address))
 }
 

@@ -5,6 +5,7 @@ use std::borrow::Cow;
 use agora_domain::{
     Rejection, Uid,
     document::{CodedRefusal, DocumentId, RefusalCode},
+    payments::GiftCard,
     pricing::{FlashSale, RejectedRule, RejectionReason},
     purchase::Purchase,
     rejection::InvalidCoupon,
@@ -79,7 +80,24 @@ pub(super) fn checked_quote(
         return Err(Halt::Undecided(Undecided::RatesUnavailable));
     }
     check(rules, purchase, &quote).map_err(|rejection| Halt::Refuse(rejection, view.index()))?;
+    check_gift_cards(checkout, rules, &quote, is_restock)?;
     Ok(quote)
+}
+
+/// Only a line of its own creates cards, and only for its buyer.
+fn check_gift_cards(checkout: &Checkout<'_>, rules: &ShopRules, quote: &Quote, is_restock: bool) -> FlowResult<()> {
+    let sold = quote.priced.gift_card_lines.iter().map(|id| &quote.lines[*id as usize - 1]);
+    if sold.clone().map(|line| line.quantity as usize).sum::<usize>() > GiftCard::PER_ORDER_MAX {
+        return Err(Halt::Refuse(
+            CodedRefusal::limit("the gift cards of the order", GiftCard::PER_ORDER_MAX).into(),
+            0,
+        ));
+    }
+
+    let policies = quote.lines.iter().filter_map(|line| rules.policies.get(&line.sku));
+    let components = policies.flat_map(|policy| &policy.bundle).map(|component| component.sku_id);
+    let restocked = sold.filter(|_| is_restock).map(|line| line.sku);
+    components.chain(restocked).try_for_each(|sku| checkout.check_no_gift_card(sku))
 }
 
 fn check(rules: &ShopRules, purchase: &Purchase, quote: &Quote) -> Result<(), Rejection> {

@@ -184,7 +184,7 @@ fn requests() -> impl Iterator<Item = Forwarded> {
         .chain(billing::commands())
         .chain(order_terms::commands())
         .chain(carts::commands())
-        .chain([order_terms::tax_correction()])
+        .chain([order_terms::tax_correction(), order_terms::payment_by_card()])
         .chain([rates::command(), rates::linked_waybill()])
         .chain([CarrierService::App, CarrierService::Jd].map(rates::label_call))
         .chain(order_terms::own_fields());

@@ -40,8 +40,10 @@ impl Supply<'_> {
         let judge = Judge::of_order_at(self, order, now_ms)?;
         let cart = JudgedCart::of_order(order);
 
-        // A guest may or may not be new. That is enough for a hold, but not for a reward.
-        let needs_proof = !automation.holds_at_once() && condition.names(VariableSource::IsNew);
+        // A guest may or may not be new. That is enough for a hold, but not for a reward. The same goes for gift cards.
+        let rewards_cards = !order.gift_card_lines().is_empty()
+            && automation.steps.iter().any(|step| step.action == AutomationAction::GiveCoupon);
+        let needs_proof = !automation.holds_at_once() && (rewards_cards || condition.names(VariableSource::IsNew));
         let verdict = match judge.find(&condition, &cart, ConditionPlace::Automation, &|_| true) {
             Some((_, true)) => ConditionVerdict::Failed,
             Some(_) if !needs_proof || judge.selects(&condition, &cart).contains(&true) => ConditionVerdict::True,

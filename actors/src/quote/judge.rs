@@ -66,6 +66,8 @@ pub(super) struct JudgedCart<'a> {
     bill: Option<&'a Bill>,
     order: Option<&'a Order>,
     weight_g: OnceCell<i64>,
+    /// The value and the number of its gift cards.
+    gift_cards: OnceCell<(i64, i64)>,
 }
 
 impl<'a> JudgedCart<'a> {
@@ -83,6 +85,7 @@ impl<'a> JudgedCart<'a> {
             bill: Some(bill),
             order: None,
             weight_g: OnceCell::new(),
+            gift_cards: OnceCell::new(),
         }
     }
 
@@ -100,6 +103,7 @@ impl<'a> JudgedCart<'a> {
             bill: order.bill(),
             order: Some(order),
             weight_g: OnceCell::new(),
+            gift_cards: OnceCell::new(),
         }
     }
 
@@ -271,7 +275,9 @@ impl<'a> Judge<'a> {
         favourable: bool,
     ) -> std::result::Result<bool, Doubt> {
         let assuming = |is_guest_new: bool| {
-            condition.evaluate(&|variable| self.value(variable, cart, line, is_guest_new)).map(|value| value.is_true())
+            condition
+                .evaluate(&|variable| self.value(variable, cart, line, is_guest_new, favourable))
+                .map(|value| value.is_true())
         };
 
         let as_new = assuming(true);
@@ -285,6 +291,7 @@ impl<'a> Judge<'a> {
         cart: &'b JudgedCart<'_>,
         line: &'b JudgedLine<'_>,
         is_guest_new: bool,
+        is_benefit: bool,
     ) -> Evaluated<'b> {
         use Datum::{Boolean, Integer, Text};
         use VariableSource as Of;
@@ -296,15 +303,17 @@ impl<'a> Judge<'a> {
         let ConditionVariable { key, kind, .. } = variable;
         let to = cart.address;
         let order = cart.order.ok_or(Doubt::Waiting);
+        // Gift cards earn a benefit when they are spent.
+        let uncounted = || if is_benefit { self.gift_cards_in(cart) } else { (0, 0) };
         Ok(match variable.source {
-            Of::Subtotal => Integer(cart.sum(|line| line.price_minor)),
-            Of::Units => Integer(cart.sum(|_| 1)),
+            Of::Subtotal => Integer(cart.sum(|line| line.price_minor) - uncounted().0),
+            Of::Units => Integer(cart.sum(|_| 1) - uncounted().1),
             Of::Weight => {
                 Integer(*cart.weight_g.get_or_init(|| cart.sum(|line| self.weight_g(line.sku).unwrap_or(0).into())))
             }
             Of::Currency => Datum::text(cart.total.currency.as_str()),
-            Of::Discounted => Integer(cart.parcel().map(JudgedCart::discounted_minor).sum()),
-            Of::Total => Integer(cart.parcel().map(|part| part.total.minor).sum()),
+            Of::Discounted => Integer(cart.parcel().map(JudgedCart::discounted_minor).sum::<i64>() - uncounted().0),
+            Of::Total => Integer(cart.parcel().map(|part| part.total.minor).sum::<i64>() - uncounted().0),
             Of::Shipping => {
                 let methods = &self.supply.rules.pricing.set().shipping_methods;
                 let method = cart.method.and_then(|id| methods.get(&id));
@@ -353,6 +362,13 @@ impl<'a> Judge<'a> {
             Of::Weekday => Integer(self.clock()?.weekday().to_monday_one_offset().into()),
             Of::Hour => Integer(self.clock()?.hour().into()),
         })
+    }
+
+    fn gift_cards_in(&self, cart: &JudgedCart<'_>) -> (i64, i64) {
+        let cards = |line: &JudgedLine<'_>| {
+            i64::from(self.read(self.supply.handling(line.sku)).is_some_and(|handling| handling.is_gift_card))
+        };
+        *cart.gift_cards.get_or_init(|| (cart.sum(|line| cards(line) * line.price_minor), cart.sum(cards)))
     }
 
     fn is_new(&self, customer: &Customer) -> bool {

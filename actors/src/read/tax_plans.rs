@@ -5,7 +5,7 @@ use agora_domain::{
     address::Address,
     buyers::{Customer, VatResult},
     order::{TaxObstacle, TaxPlan},
-    pricing::{Bill, RateOrigin, STANDARD_TAX_CLASS},
+    pricing::{Bill, GIFT_CARD_CLASS, RateOrigin, STANDARD_TAX_CLASS},
 };
 use agora_storage::Result;
 
@@ -27,6 +27,9 @@ impl ReadView {
         let mut codes = Vec::new();
         for line in &bill.lines {
             codes.push(self.stored_article(line.sku)?.map(|article| article.tax_class(&set.tax).to_owned()));
+        }
+        for line_id in order.gift_card_lines() {
+            codes[*line_id as usize - 1] = Some(GIFT_CARD_CLASS.to_owned());
         }
         let classes: Vec<&str> = codes.iter().map(|code| code.as_deref().unwrap_or(STANDARD_TAX_CLASS)).collect();
 

@@ -4,7 +4,7 @@ use std::{mem, panic::resume_unwind, path::Path, sync::mpsc, thread, time::Insta
 
 use agora_actors::{FeedItem, OrderFilter, ReadView, StoredEntity, read::PAGE_MAX};
 use agora_domain::{
-    AccountEvent, AccountId, Change, DocumentEvent, Money, OrderEvent, OrderId, SkuEvent, SkuId, Uid,
+    AccountEvent, AccountId, AccountKind, Change, DocumentEvent, Money, OrderEvent, OrderId, SkuEvent, SkuId, Uid,
     buyers::Customer,
     catalogue::{Category, Product, Translation},
     document::{DocumentBody, ListKey},
@@ -322,6 +322,7 @@ impl FeedView for ShopTables {
         }
         match &item.fact.change {
             Change::Sku(id, event) => self.change_sku(*id, event, item),
+            Change::Account(_, AccountEvent::Created { kind: AccountKind::GiftCard, .. }) => {}
             Change::Account(id, AccountEvent::Created { kind, name, .. }) => self.customers.create(*id, *kind, name),
             Change::Order(id, event) => match event {
                 OrderEvent::Placed { account, lines, total, .. }

@@ -68,6 +68,7 @@ fn note(invoice: &Invoice, reason: TaxReason, language: &Language) -> Option<Str
         TaxReason::ReverseCharge => "Reverse charge (Article 196 of Directive 2006/112/EC)",
         TaxReason::ExemptCustomer => "The buyer is exempt from tax",
         TaxReason::SmallBusiness => "The tax exemption for small businesses applies",
+        TaxReason::GiftCard => "Multi-purpose voucher: tax is charged when it is redeemed",
         TaxReason::NotRegistered => "The seller collects no tax at this destination",
         TaxReason::Unrecorded
         | TaxReason::Domestic

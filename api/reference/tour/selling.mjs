@@ -18,7 +18,7 @@ const purchase = ({ ids }, quantity) => ({
 });
 
 /** @param {Recorder} tour @param {object} [more] */
-const place = (tour, more) => tour.create('placeOrder', 'order_no', { ...purchase(tour, 2), ...more });
+export const place = (tour, more) => tour.create('placeOrder', 'order_no', { ...purchase(tour, 2), ...more });
 
 /** @param {Recorder} tour */
 export async function placePaid(tour) {

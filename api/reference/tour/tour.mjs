@@ -14,6 +14,7 @@ import { look } from './look.mjs';
 import { messages, openChannel } from './notifications.mjs';
 import { forecast } from './forecast.mjs';
 import { mailLinks } from './mail-links.mjs';
+import { giftCards } from './gift-cards.mjs';
 import { revocations } from './revocations.mjs';
 import { orderNumbers } from './order-numbers.mjs';
 import { opening } from './opening.mjs';
@@ -60,6 +61,7 @@ export async function recordTour(home, shop, picture, receiverUrl) {
   await orders(tour);
   await payments(tour, colleague);
   await aftersales(tour, picture);
+  await giftCards(tour);
   await automations(tour);
   await commissions(tour);
   await look(tour);

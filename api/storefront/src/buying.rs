@@ -35,6 +35,7 @@ pub enum BuyingPage {
     Agent,
     Withdrawal,
     Contact,
+    GiftCard,
     /// Reports a purchase to the merchant's scripts, which must not run on the page of the order.
     Thanks,
 }
@@ -47,6 +48,7 @@ pub fn page(visit: &Visit, which: BuyingPage, rows: &StoreRows) -> ApiResult<(Pa
         BuyingPage::Order => ("order", visit.say("Your order")),
         BuyingPage::Account => ("account", visit.say("Your account")),
         BuyingPage::Agent => ("agent", visit.say("Agent portal")),
+        BuyingPage::GiftCard => ("gift-card-page", visit.say("Gift card")),
         BuyingPage::Contact => ("contact", visit.say("Contact us")),
         BuyingPage::Withdrawal => ("withdrawal", visit.say("Withdraw from contract here")),
     };
@@ -73,6 +75,7 @@ pub fn page(visit: &Visit, which: BuyingPage, rows: &StoreRows) -> ApiResult<(Pa
             data-queues=(queues(set)) data-flash-ms=(rules.checkout.flash_order_overtime.ms)
             data-applications[rules.agents.applications_open] data-cash[has_cash] data-prefixes=[prefixes] data-billing=[billing]
             data-transfer-ms=(rules.checkout.bank_transfer_overtime.ms) data-rules=(country_rules)
+            data-gift-cards[is_order && rows.view().has_gift_cards()]
             data-tracking=[is_order.then(tracking_pages)]
             data-methods=[methods] data-transfers[has_transfers] data-bank=[is_order.then_some(&rules.checkout.bank_details)] {
             noscript { h1.big { (title) } (needs_scripts(visit)) }

@@ -289,7 +289,7 @@ fn can_guests_pay(rows: &StoreRows) -> ApiResult<bool> {
     let checkout = &rows.offers.rules.checkout;
     for &method in &checkout.payment_methods {
         let works = match method {
-            PaymentMethod::Balance | PaymentMethod::Mock => false,
+            PaymentMethod::GiftCard | PaymentMethod::Balance | PaymentMethod::Mock => false,
             PaymentMethod::CashOnDelivery => checkout.cash_on_delivery_max_minor > 0,
             PaymentMethod::BankTransfer => !checkout.bank_details.trim().is_empty(),
             PaymentMethod::Wechat

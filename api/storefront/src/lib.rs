@@ -166,7 +166,7 @@ enum StorePage {
 /// Longer paths that no route has are counted under this template, too.
 const ANY_PAGE: &str = "/{page}";
 /// Path templates of the storefront. The metrics count requests under them.
-const PAGES: [(&str, StorePage); 19] = [
+const PAGES: [(&str, StorePage); 20] = [
     ("/", StorePage::Home),
     ("/c/{category}", StorePage::Category),
     ("/p/{slug}", StorePage::Product),
@@ -179,6 +179,7 @@ const PAGES: [(&str, StorePage); 19] = [
     ("/account", StorePage::Buying(BuyingPage::Account)),
     ("/agent", StorePage::Buying(BuyingPage::Agent)),
     ("/withdraw", StorePage::Buying(BuyingPage::Withdrawal)),
+    ("/gift-card", StorePage::Buying(BuyingPage::GiftCard)),
     ("/contact", StorePage::Buying(BuyingPage::Contact)),
     ("/sitemap.xml", StorePage::Sitemap),
     ("/robots.txt", StorePage::Robots),
@@ -405,6 +406,7 @@ fn make_or_gate(
 ) -> ApiResult<Response> {
     let is_unused = match kind {
         StorePage::Buying(BuyingPage::Withdrawal) => rows.view().last_withdrawal_right(&rows.offers.rules)?.is_none(),
+        StorePage::Buying(BuyingPage::GiftCard) => !rows.view().has_gift_cards(),
         StorePage::Buying(BuyingPage::Contact) => rows.look.as_ref().is_none_or(|look| !look.content.contact.form),
         _ => false,
     };
@@ -427,6 +429,7 @@ fn make_or_gate(
             | BuyingPage::Account
             | BuyingPage::Agent
             | BuyingPage::Contact
+            | BuyingPage::GiftCard
             | BuyingPage::Withdrawal),
         ) => {
             let (head, main) = buying::page(visit, which, rows)?;

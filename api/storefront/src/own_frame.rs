@@ -43,6 +43,7 @@ pub struct OwnFrame {
     pub legal_links: Vec<ShownLink>,
     pub has_withdrawal: bool,
     pub price_note: Option<PriceNote>,
+    pub has_gift_cards: bool,
 }
 
 impl OwnFrame {
@@ -54,6 +55,7 @@ impl OwnFrame {
             look: rows.look.clone(),
             has_withdrawal: rows.offers.rules.consumer.withdrawal.is_some(),
             legal_links: legal.iter().map(ShownLink::of_page).collect(),
+            has_gift_cards: rows.view().has_gift_cards(),
             price_note: PriceNote::new(look, is_set_up, &rows.offers.rules, shipping_page, rows.api.shop.wall_ms()),
             ..Self::default()
         };
@@ -88,6 +90,7 @@ impl OwnFrame {
     pub fn small_print(&self, visit: &Visit) -> Markup {
         let registrations = self.content().map(ShopLook::registrations).unwrap_or_default();
         html! {
+            @if self.has_gift_cards { p { a href=(visit.link("/gift-card", &[])) { (visit.say("Check a gift card")) } } }
             @if self.has_withdrawal {
                 p { a.withdraw href=(visit.link("/withdraw", &[])) { (visit.say("Withdraw from contract here")) } }
             }

@@ -48,7 +48,9 @@ pub fn price_note(visit: &Visit, shop: &ShopFrame, variant: &ShownVariant) -> Ma
     let offer = &variant.offer;
     html! {
         @if !offer.included.is_empty() { small.good.strong dir="auto" { (offer.included.join(" · ")) } }
-        @if let Some(note) = &shop.own.price_note {
+        @if variant.handling.is_gift_card {
+            small { (visit.say("You get the code by e-mail as soon as you have paid.")) }
+        } @else if let Some(note) = &shop.own.price_note {
             @if let Some(words) = note.words(visit, !variant.handling.needs_no_shipping) { small { (words) } }
         } @else if offer.is_before_tax { small { (visit.say("Any tax is added at checkout")) } }
     }

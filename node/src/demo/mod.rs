@@ -9,6 +9,7 @@ pub mod alerts;
 mod automations;
 pub mod backups;
 mod fields;
+mod gift_cards;
 mod goods;
 mod locations;
 mod look;
@@ -166,6 +167,7 @@ async fn create_today(
         fields::create(&own).await?;
         look::create(&own, categories).await?;
         web::create(&own).await?;
+        gift_cards::create(&own).await?;
         office::create(&own, customers, skus).await
     };
     let ((), (), team) =

@@ -89,6 +89,7 @@ fn revocations_and_erasures_outlast_restores() {
     shop.call("POST", "/stock/receive", &json!({"lines": items}));
     let provider = json!({"name": "SSO", "issuer": "https://sso.example", "client_id": "a", "client_secret": "b"});
     let provider = format!("/identity-providers/{}", text(&shop.call("POST", "/identity-providers", &provider), "id"));
+    let card = shop.call("POST", "/gift-cards", &json!({"amount": sku["price"]}));
     shop.backup("create");
     let order = shop.call("POST", "/orders", &json!({"user_id": customer, "items": items}));
     let point = format!("--to {}", order["log_index"]);
@@ -97,6 +98,7 @@ fn revocations_and_erasures_outlast_restores() {
     shop.call("POST", &cancel, &json!({}));
     shop.call("DELETE", &format!("/api-keys/{}", text(&key, "id")), &Value::Null);
     shop.call("DELETE", &provider, &Value::Null);
+    shop.call("PATCH", &format!("/gift-cards/{}", text(&card, "id")), &json!({"disabled": true}));
     shop.call("PATCH", &member, &json!({"status": "DISABLED"}));
     let erasure = shop.call("POST", &format!("/customers/{customer}/erase"), &json!({}));
     shop.wait_archived(&erasure);
@@ -107,7 +109,7 @@ fn revocations_and_erasures_outlast_restores() {
     assert!([text(&key, "id"), "bob@example.com", customer].iter().all(|name| preview.contains(name)), "{preview}");
     assert!(shop.backup(&format!("restore {point} --skip-revocations bob")).contains("no revocation names"));
     let skipping = shop.restore(&format!("{point} --skip-revocations of:{customer}"));
-    assert_eq!(skipping["repeated"].as_object().unwrap().len(), 3);
+    assert_eq!(skipping["repeated"].as_object().unwrap().len(), 4);
     let other_host = |first: &Value| format!("{point} --restore-id {}", text(first, "restore_id"));
     let first = shop.restore(&point);
     let digest = shop.digest();
@@ -119,6 +121,7 @@ fn revocations_and_erasures_outlast_restores() {
     assert_eq!(shop.send(text(&key, "secret"), "GET", "/customers", "").0, 401);
     assert_eq!(shop.send(&shop.0.shop_key, "GET", &provider, "").0, 404);
     assert_eq!(shop.get(&member)["status"], "DISABLED");
+    assert_eq!(shop.call("POST", "/gift-cards/balance", &json!({"code": card["code"]}))["obstacle"], "DISABLED");
     assert!(shop.get("/audit?topic_in=access").to_string().contains("people.api_key.deleted"));
     wait_for("a waiting erasure", || shop.get(&erasure)["waits_for"] == "OPEN_ORDER");
     shop.wait_archived(&shop.call("PATCH", &member, &json!({"status": "ACTIVE"})));

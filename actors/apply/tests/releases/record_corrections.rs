@@ -3,8 +3,9 @@
 use std::sync::Arc;
 
 use agora_domain::{
-    OrderStatus, Uid,
+    AccountEvent, AccountId, AccountKind, Change, OrderStatus, Uid,
     fields::{FieldAccess, FieldEntry, FieldOwner, FieldType, FieldValue, OwnField},
+    ledger::{LedgerAccount, transfer},
     order::{
         LineShare, OrderPayout, OrderRefund, Part, PaymentMethod, PaymentReceipt, Reduction, RefundShares, Share,
         TermsDate, TermsDates,
@@ -14,10 +15,11 @@ use agora_domain::{
         TaxDeduction, TaxFlag, TaxReason,
     },
     shop::Rounding,
+    transaction::Outcome,
 };
 
 use super::{
-    record::{Recorder, TEA, cny},
+    record::{Recorder, TEA, cny, transaction},
     record_selling::{DEPOSIT_MINOR, TOTAL_MINOR, bill, place, receipt, step},
 };
 
@@ -107,4 +109,15 @@ pub fn record(shop: &mut Recorder) {
     ];
     let entries = Vec::from(values.map(|(kind, value)| FieldEntry::new(&field(kind), value)));
     step(shop, id, Paid, Part::fields(entries.clone(), vec![entries]).as_slice());
+
+    let card = AccountId(Uid(90));
+    let opened = [
+        AccountEvent::Created { id: card, kind: AccountKind::GiftCard, name: String::new() },
+        AccountEvent::Adjusted { amount: cny(7), reason: String::new() },
+    ];
+    let legs = transfer(LedgerAccount::GiftCardFunding, LedgerAccount::GiftCard(card), cny(7));
+    shop.commit([transaction(opened.map(|event| Change::Account(card, event)).into(), legs.into(), Outcome::None)]);
+    step(shop, addition, Confirmed, &[Part::GiftCardLines(vec![1])]);
+    let paid = PaymentReceipt { method: PaymentMethod::GiftCard, amount: cny(7) };
+    step(shop, addition, Confirmed, &[Part::PartialReceipt(paid), Part::PaidByCard(card.0)]);
 }

@@ -18,6 +18,7 @@ use agora_domain::{
     AccountEvent, AccountId, Change, DocumentEvent, Uid,
     buyers::{Customer, CustomerIdentity, CustomerSession, CustomerStatus},
     document::{DocumentBody, DocumentKind, DocumentRules},
+    payments::GiftCard,
     people::{Actor, ApiKey, AuditTopic, Session, Staff, StaffStatus},
     privacy::Erasure,
     time::Timestamp,
@@ -54,7 +55,8 @@ pub enum RevocationKind {
 pub struct Revocation {
     /// `ACCESS_CHANGED` is any other change of a person. It is repeated only as far as it takes access away.
     pub kind: RevocationKind,
-    /// The id of the key, member of staff, account, session, identity, webhook, sink or identity provider.
+    /// The id of the key, member of staff, account, session, identity, gift card,
+    /// webhook, sink or identity provider.
     pub object_id: String,
     /// The actor, as in the audit trail.
     pub by: String,
@@ -197,6 +199,10 @@ impl Revocations {
         ];
         if kind == Erasure::KIND.number && verb == "created" {
             return Some((RevocationKind::Erased, Erasure::parse(body).ok()?.customer_id.to_string()));
+        }
+        if kind == GiftCard::KIND.number {
+            let is_stopped = GiftCard::parse(body).ok().is_none_or(|card| card.disabled || card.paid_minor() == 0);
+            return is_stopped.then(|| (RevocationKind::Disabled, format!("{}{id}", GiftCard::KIND.id_prefix)));
         }
         if kind == Customer::KIND.number {
             return Some((self.classify_customer(id, verb, body)?, AccountId(id).to_string()));

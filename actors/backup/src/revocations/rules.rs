@@ -11,6 +11,7 @@ use agora_domain::{
     buyers::{Customer, CustomerAction, CustomerIdentity, CustomerStatus},
     document::{DocumentBody, DocumentOperation, ListKey, to_json},
     id::PrefixedId,
+    payments::GiftCard,
     people::{Actor, ApiKey, Role, Staff, StaffStatus},
     privacy::Erasure,
 };
@@ -54,8 +55,15 @@ impl RevocationRules {
             kind if kind == Customer::KIND.number => self.restrict_customer(view, lost),
             _ if lost.is_skipped => Ok(Vec::new()),
             kind if kind == Erasure::KIND.number => self.erase(view, lost),
+            kind if kind == GiftCard::KIND.number => self.disable_card(view, lost),
             _ => self.remove(view, lost),
         }
+    }
+
+    fn disable_card(&mut self, view: &ReadView, lost: &Revocation) -> Result<Vec<RepeatedWrite>> {
+        let Some(card) = view.content::<GiftCard>(lost.document)? else { return Ok(Vec::new()) };
+        self.report(lost, "gift card", &[(true, "disabled")]);
+        Ok(vec![put(lost.document, &GiftCard { disabled: true, ..card })?])
     }
 
     fn remove(&mut self, view: &ReadView, lost: &Revocation) -> Result<Vec<RepeatedWrite>> {

@@ -56,10 +56,12 @@ pub enum BooksRule {
     ReportedSales,
     InvoiceUnpaid,
     InvoiceMissing,
+    GiftCardBalance,
+    GiftCardSale,
 }
 
 impl BooksRule {
-    pub const ALL: [Self; 27] = [
+    pub const ALL: [Self; 29] = [
         Self::AuditChain,
         Self::StockMovements,
         Self::StockHolders,
@@ -87,6 +89,8 @@ impl BooksRule {
         Self::ReportedSales,
         Self::InvoiceUnpaid,
         Self::InvoiceMissing,
+        Self::GiftCardBalance,
+        Self::GiftCardSale,
     ];
 
     /// Returns its area, and the text of a violation.
@@ -116,6 +120,8 @@ impl BooksRule {
             Self::Deposits => (Ledger, "the deposits in the ledger differ from the orders"),
             Self::RefundsOwed => (Ledger, "the money owed to buyers in the ledger differs from the open refunds"),
             Self::WalletBalance => (Ledger, "the ledger differs from the balance of the wallet"),
+            Self::GiftCardBalance => (Ledger, "the ledger differs from the balance of the gift card"),
+            Self::GiftCardSale => (Payments, "the sold gift cards differ from what their order has paid for them"),
             Self::AgentLedger => (Ledger, "the ledger differs from the agent's commissions and balance"),
             Self::InvoiceTotal => (Invoices, "the invoices less their credit notes differ from the sale"),
             Self::InvoiceTax => (Invoices, "the invoiced tax differs from the tax in the ledger"),

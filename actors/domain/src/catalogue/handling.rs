@@ -15,6 +15,7 @@ pub struct Handling {
     pub needs_no_shipping: bool,
     /// `Some(false)` if backorders were allowed earlier, so that orders may still wait.
     pub can_backorder: Option<bool>,
+    pub is_gift_card: bool,
 }
 
 impl Handling {

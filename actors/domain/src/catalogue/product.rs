@@ -155,6 +155,9 @@ pub struct ProductVariant {
     /// `None` if it has never been true. Otherwise orders may be waiting for a delivery.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub can_backorder: Option<bool>,
+    /// Whether each unit is a gift card that is worth its price. It has no stock, shipping, tax or discounts.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub gift_card: bool,
     /// A higher price to show beside its own, in minor units. It never affects a bill.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub compare_at_minor: Option<i64>,
@@ -181,11 +184,11 @@ impl ProductVariant {
     }
 
     pub fn counts_stock(&self) -> bool {
-        self.counts_stock.unwrap_or(true)
+        self.counts_stock.unwrap_or(true) && !self.gift_card
     }
 
     pub fn needs_shipping(&self) -> bool {
-        self.needs_shipping.unwrap_or(true)
+        self.needs_shipping.unwrap_or(true) && !self.gift_card
     }
 
     pub fn can_backorder(&self) -> bool {
@@ -197,6 +200,7 @@ impl ProductVariant {
             is_uncounted: !self.counts_stock(),
             needs_no_shipping: !self.needs_shipping(),
             can_backorder: self.can_backorder,
+            is_gift_card: self.gift_card,
         }
     }
 }
@@ -351,6 +355,7 @@ impl DocumentBody for Product {
             ("safety_warnings", TERMS_LEVEL),
             ("variants/compare_at_minor", TERMS_LEVEL),
             ("variants/compare_at_kind", TERMS_LEVEL),
+            ("variants/gift_card", TERMS_LEVEL),
             ("variants/content", TERMS_LEVEL),
             ("variants/content_base", TERMS_LEVEL),
             ("matched_category_ids", TERMS_LEVEL),

@@ -102,6 +102,8 @@ pub struct RequestedVariant {
     pub needs_shipping: Option<bool>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub can_backorder: Option<bool>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub gift_card: Option<bool>,
     /// Whether the SKU is for sale while the product is active.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sellable: Option<bool>,
@@ -134,6 +136,7 @@ impl RequestedVariant {
             counts_stock: None,
             needs_shipping: None,
             can_backorder: None,
+            gift_card: None,
             sellable: None,
             compare_at_minor: None,
             compare_at_kind: None,
@@ -160,6 +163,7 @@ impl RequestedVariant {
             counts_stock: self.counts_stock.or(old.and_then(|old| old.counts_stock)).filter(|on| !on),
             needs_shipping: self.needs_shipping.or(old.and_then(|old| old.needs_shipping)).filter(|on| !on),
             can_backorder: self.can_backorder.or(was_backordered).filter(|on| *on || was_backordered.is_some()),
+            gift_card: self.gift_card.unwrap_or_else(|| old.is_some_and(|old| old.gift_card)),
             compare_at_minor: self.compare_at_minor.unwrap_or_else(|| old?.compare_at_minor),
             compare_at_kind: self.compare_at_kind.unwrap_or_else(|| old?.compare_at_kind),
             content: self.content.clone().unwrap_or_else(|| old?.content.clone()),

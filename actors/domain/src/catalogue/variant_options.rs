@@ -66,6 +66,7 @@ mod tests {
             counts_stock: None,
             needs_shipping: None,
             can_backorder: None,
+            gift_card: false,
             compare_at_minor: None,
             compare_at_kind: None,
             content: None,

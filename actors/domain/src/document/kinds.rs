@@ -33,8 +33,8 @@ use crate::{
     invoices::{Invoice, InvoiceCounter, InvoiceSettings, OrderBilling},
     media::MediaFile,
     payments::{
-        Difference, OwnPaymentMethod, Payment, ProviderAccount, Reconciliation, Refund, RefundSettings, Reversal,
-        WalletCredit,
+        Difference, GiftCard, OwnPaymentMethod, Payment, ProviderAccount, Reconciliation, Refund, RefundSettings,
+        Reversal, WalletCredit,
     },
     people::{ApiKey, Session, Staff, StaffSettings},
     pricing::{
@@ -104,6 +104,7 @@ const KINDS: &[DocumentRules] = &[
     DocumentRules::of::<AftersaleSettings>(),
     DocumentRules::of::<OrderRevocation>(),
     DocumentRules::of::<WalletCredit>(),
+    DocumentRules::of::<GiftCard>(),
     DocumentRules::of::<Reversal>(),
     DocumentRules::of::<PastOrder>(),
     DocumentRules::of::<FeedCursor>(),

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::{
     goods::{CaseHold, LineUnits},
     parts::{Line, Overtimes, Part, ShippingDetails, StaffNote},
-    payment::{CapturedPayment, PaidOut, PaymentRequest, RefundOrder, ReversalMark},
+    payment::{CapturedPayment, OfferedCard, PaidOut, PaymentRequest, RefundOrder, ReversalMark},
     status::OrderStatus,
 };
 use crate::{
@@ -35,6 +35,8 @@ pub enum OrderAction {
     ProcessDue,
     Staff(StaffOrderAction),
     Correct(OrderCorrection),
+    /// Pays as much as possible with this gift card. Needs feature level 9.
+    PayByCard(Uid),
 }
 
 impl OrderAction {
@@ -44,6 +46,7 @@ impl OrderAction {
             Self::PayOnDelivery { .. } | Self::ChangeAddress(_) | Self::ProcessDue => SELLING_LEVEL,
             Self::Staff(action) => action.required_level(),
             Self::Correct(correction) => correction.required_level(),
+            Self::PayByCard(_) => TERMS_LEVEL,
         }
     }
 }
@@ -270,6 +273,12 @@ pub enum OrderCommand {
     Postpone {
         now_ms: i64,
     },
+    /// Pays as much as a gift card allows.
+    PayByCard {
+        card: OfferedCard,
+        now_ms: i64,
+        levels: CustomerLevels,
+    },
     /// Repeats a command that was refused with [`OrderRefusal::NeedsRefundId`].
     WithRefundId(Uid, Box<Self>),
 }
@@ -321,6 +330,7 @@ impl OrderCommand {
             | Self::Remove { .. }
             | Self::CloseAndReduce { .. }
             | Self::Postpone { .. }
+            | Self::PayByCard { .. }
             | Self::WithRefundId(..) => None,
         }
     }

@@ -1,7 +1,7 @@
 //! The commissions of an order, as a pure function of what is left of it.
 //!
 //! Invariants: no line earns more than it did when the order was paid, and a cancelled order earns
-//! nothing. Shipping, deposits and money that is withheld for gifts never count.
+//! nothing. Shipping, deposits, gift cards and money that is withheld for gifts never count.
 
 use super::{
     agents::{LevelAgent, OrderAgents},
@@ -121,6 +121,10 @@ impl Order {
     }
 
     fn base_of(&self, agents: &OrderAgents, &LineShare { line_id, quantity, share }: &LineShare) -> LineBase {
+        if self.is_gift_card(line_id) {
+            return LineBase { credit_minor: 0, rest_minor: 0 };
+        }
+
         let bill = self.bill();
         let has_added_tax = bill.is_some_and(|bill| !bill.settings.prices_include_tax);
         let base_minor = (share.amount_minor - if has_added_tax { share.tax_minor } else { 0 }).max(0);

@@ -12,7 +12,7 @@ use super::{
     command::{OrderCommand, OrderRefusal, StaffOrderAction},
     decide_case::{check_not_replacement, set_case},
     decide_parcel::{deliver, send},
-    decide_payment::{capture, end_attempt, open_attempt, pay, pay_on_delivery},
+    decide_payment::{capture, end_attempt, open_attempt, pay, pay_by_card, pay_on_delivery},
     decide_receipt::{is_repeated, receive_amount},
     decide_reduction::{ReductionContext, advanced, close_unpaid, remove},
     decide_refund::{check_no_request, pay_out, refund, refund_rest, reject},
@@ -118,6 +118,7 @@ pub(super) fn decide(order: &Order, command: &OrderCommand, refund_id: Option<Ui
             events if order.is_paid() || (events.is_empty() && order.received_minor().is_none()) => Ok(events),
             _ => close_unpaid(order, &ReductionContext { policies, levels, refund_id }),
         },
+        OrderCommand::PayByCard { card, now_ms, levels } => pay_by_card(order, card, *now_ms, levels),
         OrderCommand::Postpone { now_ms } => postpone(order, *now_ms),
         OrderCommand::WithRefundId(id, command) => decide(order, command, Some(*id)),
     }

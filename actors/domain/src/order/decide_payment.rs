@@ -2,10 +2,15 @@
 //! first one that pays what is due.
 
 use super::{
+    command::OrderRefusal,
+    decide_receipt::receive_part,
     decision::{NO_CHANGE, OrderDecision, amend, invalid_transition, not_allowed, transition},
     event::OrderEvent,
     parts::Part,
-    payment::{CapturedPayment, Instalment, OpenAttempt, PaymentMethod, PaymentReceipt, PaymentRequest, ReceiptSource},
+    payment::{
+        CapturedPayment, Instalment, OfferedCard, OpenAttempt, PaymentMethod, PaymentReceipt, PaymentRequest,
+        ReceiptSource,
+    },
     state::Order,
     status::{Cause, OrderStatus},
 };
@@ -17,6 +22,7 @@ pub const ATTEMPTS_MAX: usize = 20;
 /// Pays without a provider. Cash or a transfer completes the open attempt that has announced it.
 pub(super) fn pay(order: &Order, request: &PaymentRequest, now_ms: i64, levels: &CustomerLevels) -> OrderDecision {
     let method = request.method;
+    check_needs_no_code(order, method)?;
     if method.needs_account() || method.is_app() {
         return Err(not_allowed(
             order,
@@ -33,6 +39,27 @@ pub(super) fn pay(order: &Order, request: &PaymentRequest, now_ms: i64, levels: 
     }
 }
 
+fn check_needs_no_code(order: &Order, method: PaymentMethod) -> Result<(), OrderRefusal> {
+    if method == PaymentMethod::GiftCard {
+        return Err(not_allowed(order, "is paid by a gift card only with its code: send that to its /gift-cards"));
+    }
+    Ok(())
+}
+
+pub(super) fn pay_by_card(order: &Order, card: &OfferedCard, now_ms: i64, levels: &CustomerLevels) -> OrderDecision {
+    let due = order.amount_due().filter(|due| due.minor > 0).ok_or_else(|| not_allowed(order, "has nothing to pay"))?;
+    if order.carrier_collects() || order.transit_until_ms().is_some() {
+        return Err(not_allowed(order, "is being paid in another way: keep the gift card for the next order"));
+    }
+
+    let request = &PaymentRequest { reference: card.last_characters.clone(), ..PaymentMethod::GiftCard.into() };
+    let amount = order.payable_by_card(card.balance, due).map_err(CodedRefusal::from)?;
+    let events =
+        if amount == due { receive(order, request, now_ms, levels)? } else { receive_part(order, request, amount)? };
+    let events = extended(order, events, Part::PaidByCard(card.id));
+    Ok(if card.is_test { extended(order, events, Part::TestPayment(card.id)) } else { events })
+}
+
 pub(super) fn open_attempt(
     order: &Order,
     payment: Uid,
@@ -41,6 +68,7 @@ pub(super) fn open_attempt(
     levels: &CustomerLevels,
 ) -> OrderDecision {
     let (method, from) = (request.method, order.status());
+    check_needs_no_code(order, method)?;
     let opened = Part::AttemptOpened(OpenAttempt { payment, method });
     if order.parts.iter().any(|(_, part)| *part == opened) || order.has_taken(payment) {
         return NO_CHANGE;
@@ -152,7 +180,7 @@ fn receive(order: &Order, payment: &PaymentRequest, now_ms: i64, levels: &Custom
         && method == PaymentMethod::Balance
         && order.received_minor().is_none()
         && order.payment_method().is_none_or(|chosen| chosen == method);
-    let growth = Some(levels.growth_of(order.payable())).filter(|points| *points > 0).map(Part::Growth);
+    let growth = Some(levels.growth_of(order.payable_for_goods())).filter(|points| *points > 0).map(Part::Growth);
     let parts = (!is_implied).then_some(receipt).into_iter().chain(growth).collect();
     match from {
         DepositPaid => Err(not_allowed(order, "does not accept its balance yet: pay when it is AWAITING_BALANCE")),

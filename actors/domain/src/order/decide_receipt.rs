@@ -107,7 +107,7 @@ pub(super) fn receive_amount(
     Err(CodedRefusal::new(RefusalCode::PriceChanged, detail, &details).into())
 }
 
-fn receive_part(order: &Order, request: &PaymentRequest, amount: Money) -> OrderDecision {
+pub(super) fn receive_part(order: &Order, request: &PaymentRequest, amount: Money) -> OrderDecision {
     order.check_total(request.expected_total)?;
     if order.receipts().count() >= PARTIAL_RECEIPTS_MAX {
         return Err(CodedRefusal::limit("the partial receipts of the order", PARTIAL_RECEIPTS_MAX).into());

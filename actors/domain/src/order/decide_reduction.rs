@@ -72,7 +72,7 @@ fn check_reducible(order: &Order) -> Result<(), OrderRefusal> {
     check_not_replacement(order)?;
     let reason = match order.status() {
         status if status.is_cancelled() => "has nothing left to remove",
-        _ if order.is_paid() => "is paid: refund the units instead",
+        _ if order.is_paid() => "its money has arrived: refund the units instead",
         status if status.awaits_payment() && order.received_minor().is_none() => "can still be edited: use lines:edit",
         _ if order.presale().is_some() => "is a presale: cancel it, or refund the units after its balance",
         _ => return Ok(()),
@@ -103,7 +103,8 @@ fn reduce(
     let is_shipped = removal.is_shipped;
     let releases = !is_shipped && !removal.lines.is_empty();
     let units = if releases { order.unshipped_stock_of(&removal.lines, context.policies)? } else { Vec::new() };
-    let paid = Money::new(order.payable().minor - shares.amount_minor(), order.total.currency);
+    let removed_minor = shares.amount_minor() - order.for_cards_minor(&shares);
+    let paid = Money::new(order.payable_for_goods().minor - removed_minor, order.total.currency);
     let growth = Some(context.levels.growth_of(paid)).filter(|points| completes_payment && *points > 0);
     let reduction = Part::Reduction(Arc::new(Reduction { shares, is_shipped, units, completes_payment }));
     let to = match from {

@@ -70,10 +70,11 @@ impl Order {
             let detail = format!("an order can have {REFUNDS_MAX} refunds: refund all that is left at once");
             return Err(CodedRefusal::new(RefusalCode::LimitExceeded, detail, &json!({"limit": REFUNDS_MAX})));
         }
-        if request.to_wallet {
-            for payout in &mut refund.payouts {
-                check_way(payout.method, PaymentMethod::Balance)?;
-                payout.method = PaymentMethod::Balance;
+        if let Some(to) = request.to {
+            // The money of a card always returns to it, so that a chargeback of its sale can reach it.
+            for payout in refund.payouts.iter_mut().filter(|payout| payout.method != PaymentMethod::GiftCard) {
+                check_way(payout.method, to)?;
+                payout.method = to;
             }
         }
         Ok(refund)

@@ -128,6 +128,7 @@ fn check_contents(id: OrderId, lines: &[Line], total: Money, parts: &[Part]) -> 
         | Part::AddsTo(_)
         | Part::DeliveryDays(_)
         | Part::Rates(_)
+        | Part::GiftCardLines(_)
         | Part::Agents(_)
         | Part::Restock(_)
         | Part::Manual { .. }

@@ -30,7 +30,9 @@ impl Order {
             [Part::Reduction(reduction)] | [Part::Reduction(reduction), Part::Growth(_)] => {
                 self.can_reduce(reduction, to)
             }
-            [Part::PartialReceipt(receipt)] => self.can_receive_part(*receipt, to),
+            [Part::PartialReceipt(receipt)] | [Part::PartialReceipt(receipt), Part::PaidByCard(_), ..] => {
+                self.can_receive_part(*receipt, to)
+            }
             [Part::KeptDeposit(shares)] => keeps_status && self.can_keep_deposit(shares),
             _ if parts.iter().any(is_checked) => false,
             _ if to == OrderStatus::PartiallyShipped => self.was_shipped(),

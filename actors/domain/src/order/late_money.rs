@@ -35,7 +35,15 @@ impl Order {
             .last()
             .filter(|_| self.is_substantially_paid())
             .map_or(0, |(step, _)| step.at_ms - self.created_ms());
-        self.expire_ms.saturating_add(paid_ms).max(self.transit_until_ms().unwrap_or(0)).max(changed_ms)
+        let awaited_ms = self.transit_until_ms().max(self.rest_by_transfer_until_ms());
+        self.expire_ms.saturating_add(paid_ms).max(awaited_ms.unwrap_or(0)).max(changed_ms)
+    }
+
+    /// Returns the deadline for a transfer of what gift cards have left to pay. A late one could not revive the order.
+    pub fn rest_by_transfer_until_ms(&self) -> Option<i64> {
+        self.paying_cards().next()?;
+        let grace_ms = self.latest(|part| if let Part::TransferGrace(ms) = part { Some(*ms) } else { None })?;
+        Some(self.created_ms().saturating_add_unsigned(grace_ms))
     }
 
     /// Returns the time until which the order waits for money in transit, if there is any.

@@ -37,6 +37,7 @@ mod decide_reversal;
 mod decision;
 mod entity;
 mod event;
+mod gift_cards;
 mod goods;
 mod goods_check;
 mod held_stock;
@@ -76,6 +77,7 @@ pub use decide_payment::ATTEMPTS_MAX;
 pub use decide_refund::REFUNDS_MAX;
 pub use decide_reversal::disputed;
 pub use event::OrderEvent;
+pub use gift_cards::GiftCardObstacle;
 pub use goods::{CaseHold, CaseUnits, LineUnits, Parcel, Replaces, Withdrawn};
 pub use last_change::changes_sale;
 pub use late_money::transit_deadline_ms;
@@ -85,8 +87,8 @@ pub use parts::{
     VisitorOrder,
 };
 pub use payment::{
-    CapturedPayment, Instalment, OpenAttempt, OrderPayout, OrderRefund, PaidOut, PaymentMethod, PaymentReceipt,
-    PaymentRequest, Provider, ReceiptSource, RefundOrder, ReversalMark,
+    CapturedPayment, Instalment, OfferedCard, OpenAttempt, OrderPayout, OrderRefund, PaidOut, PaymentMethod,
+    PaymentReceipt, PaymentRequest, Provider, ReceiptSource, RefundOrder, ReversalMark,
 };
 pub use reduction::Reduction;
 pub use refund_calculation::Refundable;

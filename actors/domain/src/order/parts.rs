@@ -276,6 +276,10 @@ pub enum Part {
     Rates(RateOrigins),
     /// Replaces all earlier values of own fields.
     Fields(Arc<OrderFields>),
+    /// The ids of the lines that sell gift cards. Follows the pictures of these lines.
+    GiftCardLines(Vec<u32>),
+    /// Follows the receipt that this gift card has paid.
+    PaidByCard(Uid),
 }
 
 impl Part {

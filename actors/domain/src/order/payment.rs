@@ -73,6 +73,17 @@ pub struct CapturedPayment {
     pub is_test: bool,
 }
 
+/// A gift card that can pay.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct OfferedCard {
+    pub id: Uid,
+    pub last_characters: String,
+    /// Above 0.
+    pub balance: Money,
+    /// Whether it was bought with test money.
+    pub is_test: bool,
+}
+
 /// The state of a reversal, as far as it concerns the order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReversalMark {
@@ -97,7 +108,8 @@ pub struct RefundOrder {
     /// Id of the refund.
     pub id: Uid,
     pub scope: RefundScope,
-    pub to_wallet: bool,
+    /// The wallet or a new gift card; `None` for the original payments.
+    pub to: Option<PaymentMethod>,
     /// Whether shipped units return to the stock. Units that were not shipped always do.
     pub restock: bool,
     pub reason: String,
@@ -135,7 +147,7 @@ pub struct OrderPayout {
     pub receipt: u32,
     /// The payment that the receipt came from.
     pub payment: Option<Uid>,
-    /// The way to the buyer: that of the receipt, or the wallet.
+    /// The way to the buyer: that of the receipt, the wallet, or a new gift card.
     pub method: PaymentMethod,
     pub amount: Money,
 }
@@ -143,7 +155,10 @@ pub struct OrderPayout {
 impl OrderPayout {
     /// Whether the step of the refund pays it, because neither a provider nor staff have to act.
     pub fn is_immediate(&self) -> bool {
-        matches!((self.method, self.payment), (PaymentMethod::Balance, _) | (PaymentMethod::Mock, None))
+        matches!(
+            (self.method, self.payment),
+            (PaymentMethod::Balance | PaymentMethod::GiftCard, _) | (PaymentMethod::Mock, None)
+        )
     }
 }
 

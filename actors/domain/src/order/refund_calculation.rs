@@ -250,11 +250,19 @@ impl<'a> Refundable<'a> {
     }
 
     fn of_amount(&self, amount: Money) -> Result<RefundShares, CodedRefusal> {
-        let free = self.without_settled(false);
+        let mut free = self.without_settled(false);
         let left = self.left_free();
         if amount.currency != left.currency || !(1..=left.minor).contains(&amount.minor) {
             return Err(self.exceeded(format!("cannot refund {amount}: {left} is left of the order")));
         }
+
+        // Sold gift cards lose only what the other lines and the fee do not cover.
+        let mut of_cards_minor = (amount.minor - left.minor + self.order.for_cards_minor(&free)).max(0);
+        for line in free.lines.iter_mut().filter(|line| self.order.is_gift_card(line.line_id)) {
+            line.share.amount_minor = line.share.amount_minor.min(of_cards_minor);
+            of_cards_minor -= line.share.amount_minor;
+        }
+
         let mut shares = scaled(&free, amount.minor, |left, part| self.part_of(left, part).tax_minor);
         for line in &mut shares.lines {
             line.quantity = 0;

@@ -1,6 +1,7 @@
 //! The revenue, shipping income and tax that one step of an order books, line by line.
 //!
-//! Invariant: the sums equal the legs of [`super::Settlement`] and of a reversal in these accounts.
+//! Invariant: the sums equal the legs of [`super::Settlement`] and of a reversal in these accounts, once
+//! the flow has moved the price of sold gift cards from the revenue to these cards.
 
 use super::{
     parts::Part,
@@ -25,6 +26,14 @@ impl SaleBooking {
     /// `is_chargeback` is whether the step adds the refund of a lost dispute. That reverses the sale of
     /// unshipped goods or, before feature level 9, only their tax.
     pub fn of_step(before: &Order, after: &Order, is_chargeback: bool) -> Self {
+        let mut booking = Self::with_gift_cards(before, after, is_chargeback);
+        for shares in booking.sold.iter_mut().chain(&mut booking.returned) {
+            shares.lines.retain(|line| !after.is_gift_card(line.line_id));
+        }
+        booking
+    }
+
+    fn with_gift_cards(before: &Order, after: &Order, is_chargeback: bool) -> Self {
         let part = after.parts_of(before.steps.len() + 1).next();
         let unsold = part.and_then(Part::as_refund).and_then(|refund| after.unsold_by(refund.id));
         if is_chargeback && before.was_shipped() {

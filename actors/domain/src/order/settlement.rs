@@ -26,6 +26,8 @@ pub struct Settlement {
     pub legs: Vec<Leg>,
     /// Payments of which an amount has reached the buyer again.
     pub refunded: Vec<(Uid, Money)>,
+    /// Money that gift cards receive or, if negative, pay. `None` is a new card. `legs` lacks their legs.
+    pub cards: Vec<(Option<Uid>, Money)>,
 }
 
 impl Settlement {
@@ -47,7 +49,11 @@ impl Settlement {
         let part = after.parts_of(before.steps.len() + 1).next();
         if let Some(PaymentReceipt { method, amount }) = receipt {
             let payment = after.source_of(position as u32).map(|source| source.payment);
-            settlement.legs.push(Leg { account: account_of(after, method, payment), amount });
+            if method == PaymentMethod::GiftCard {
+                settlement.cards.push((after.card_of(position), Money::new(-amount.minor, amount.currency)));
+            } else {
+                settlement.legs.push(Leg { account: account_of(after, method, payment), amount });
+            }
             settlement.legs.extend(credits(before).into_iter().map(Leg::reversed).chain(credits(after)));
         } else if let Some(Part::Reduction(_)) = part {
             if after.is_paid() {
@@ -87,9 +93,13 @@ impl Settlement {
 
     fn cancel(&mut self, order: &Order) {
         self.legs.extend(credits(order).into_iter().map(Leg::reversed));
-        for (_, PaymentReceipt { method, amount }) in order.receipts() {
+        for (position, (_, PaymentReceipt { method, amount })) in order.receipts().enumerate() {
             let account = match method {
                 _ if order.is_deposit_forfeited() => LedgerAccount::ForfeitedDeposits,
+                PaymentMethod::GiftCard => {
+                    self.cards.push((order.card_of(position), amount));
+                    continue;
+                }
                 _ if method.is_manual() => LedgerAccount::RefundsPayable,
                 _ => account_of(order, method, None),
             };
@@ -114,8 +124,12 @@ impl Settlement {
         }
     }
 
-    fn pay_out(&mut self, order: &Order, OrderPayout { payment, method, amount, .. }: OrderPayout) {
-        self.credit(order, account_of(order, method, payment), amount);
+    fn pay_out(&mut self, order: &Order, OrderPayout { receipt, payment, method, amount }: OrderPayout) {
+        if method == PaymentMethod::GiftCard {
+            self.cards.push((order.card_of(receipt as usize), amount));
+        } else {
+            self.credit(order, account_of(order, method, payment), amount);
+        }
         self.refunded.extend(payment.map(|payment| (payment, amount)));
     }
 

@@ -167,6 +167,20 @@ impl Order {
         })?
     }
 
+    /// Returns the ids of the lines that sell gift cards.
+    pub fn gift_card_lines(&self) -> &[u32] {
+        let lines = self.latest(|part| match part {
+            Part::GiftCardLines(lines) => Some(lines.as_slice()),
+            Part::Pictures(_) => Some([].as_slice()),
+            _ => None,
+        });
+        lines.unwrap_or_default()
+    }
+
+    pub fn is_gift_card(&self, line_id: u32) -> bool {
+        self.gift_card_lines().contains(&line_id)
+    }
+
     pub fn rate_origins(&self) -> Option<RateOrigins> {
         self.latest(|part| match part {
             Part::Rates(origins) => Some(Some(*origins)),
@@ -272,6 +286,8 @@ impl Order {
             | Part::Refund(_)
             | Part::RefundUndone(_)
             | Part::Unsold(_)
+            | Part::GiftCardLines(_)
+            | Part::PaidByCard(_)
             | Part::TaxCorrection(_)
             | Part::Tax(_)
             | Part::Fields(_)

@@ -24,6 +24,9 @@ impl Order {
     pub fn line_tax(&self, position: usize) -> TaxBasis {
         let stored = self.tax().and_then(|tax| tax.lines.get(position)).cloned();
         stored.unwrap_or_else(|| {
+            if self.is_gift_card(position as u32 + 1) {
+                return TaxBasis::new(TaxReason::GiftCard, "", 0);
+            }
             let line = self.bill().and_then(|bill| bill.lines.get(position));
             self.unrecorded(line.map_or(0, |line| line.tax_rate_ppm))
         })

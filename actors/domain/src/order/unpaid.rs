@@ -42,6 +42,7 @@ impl Order {
         if visitor.has_long_to_pay
             || self.step_to(OrderStatus::Confirmed).is_some()
             || self.transit_until_ms().is_some()
+            || self.rest_by_transfer_until_ms().is_some()
         {
             quotas.extend(self.holdings().units().into_iter().map(|(sku, units)| (QuotaKey::UnpaidUnits(sku), units)));
         }

@@ -60,9 +60,9 @@ impl ApprovalRules {
     }
 
     /// Returns the sum of an order's refunds above which they need approval. Staff can record a
-    /// payment that never came, so a refund to a wallet is a credit and needs a second person.
+    /// payment that never came, so a refund to a wallet or a gift card is a credit and needs a second person.
     pub fn refund_limit(&self, currency: Currency, to: RefundDestination) -> Option<i64> {
-        if to == RefundDestination::Wallet && self.needs_second_person() {
+        if to != RefundDestination::Original && self.needs_second_person() {
             return Some(0);
         }
         self.settings.approval_above_minor.map(|limit| self.limit_in(limit, currency))

@@ -7,6 +7,7 @@ mod approval;
 mod collectable;
 mod comparison;
 mod difference;
+mod gift_card;
 mod own_method;
 mod payment;
 mod payment_request;
@@ -32,6 +33,7 @@ pub use account_options::{AccountOptions, HUABEI_MONTHS, HuabeiPlan, SceneDetail
 pub use approval::{ApprovalRules, own_request};
 pub use comparison::{Comparison, LocalBooks, LocalTransfer, StatementSource, TOLERANCE_MS, TransferProgress};
 pub use difference::{DIFFERENCES_MAX, Difference, DifferenceStatus, OPEN_DIFFERENCES_MAX};
+pub use gift_card::{GiftCard, GiftCardAction, GiftCardSource, SealedGiftCode};
 pub use own_method::{OwnPaymentMethod, ShownPaymentMethod};
 pub use payment::{Payment, PaymentAction, PaymentCall};
 pub use payment_request::{

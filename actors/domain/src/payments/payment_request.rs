@@ -107,7 +107,7 @@ impl PaymentScene {
             PaymentMethod::Unionpay => &[Self::Page, Self::H5, Self::App],
             PaymentMethod::App(_) => &[Self::Page, Self::H5, Self::Native],
             PaymentMethod::Mock => &[Self::Native, Self::Jsapi, Self::H5, Self::App, Self::Page, Self::Card],
-            PaymentMethod::Balance => &[Self::Balance],
+            PaymentMethod::Balance | PaymentMethod::GiftCard => &[Self::Balance],
             PaymentMethod::CashOnDelivery | PaymentMethod::BankTransfer | PaymentMethod::Manual(_) => &[Self::Offline],
         }
     }

@@ -23,11 +23,10 @@ use crate::{
 impl NewRefund {
     /// Returns the command with which the order decides the refund `id`.
     pub fn for_order(&self, id: Uid) -> RefundOrder {
-        let to_wallet = self.to == RefundDestination::Wallet;
         RefundOrder {
             id,
             scope: self.scope.clone(),
-            to_wallet,
+            to: self.to.method(),
             restock: self.restock,
             reason: self.reason.clone(),
             hold: None,
@@ -70,8 +69,9 @@ impl Refund {
 
     /// Returns the command with which the order carries out the refund `id`; `None` after the review.
     pub fn for_order(&self, id: Uid) -> Option<RefundOrder> {
-        let (scope, to_wallet) = (self.scope.clone()?, self.to == RefundDestination::Wallet);
-        Some(RefundOrder { id, scope, to_wallet, restock: self.restock, reason: self.reason.clone(), hold: None })
+        let scope = self.scope.clone()?;
+        let to = self.to.method();
+        Some(RefundOrder { id, scope, to, restock: self.restock, reason: self.reason.clone(), hold: None })
     }
 
     /// Returns the refund of a cancelled order. It needs no approval, because nothing was shipped.

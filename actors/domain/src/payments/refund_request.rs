@@ -47,8 +47,8 @@ pub enum RefundRequest {
 impl RefundRequest {
     pub(crate) fn required_level(&self) -> u32 {
         match self {
-            Self::Create(_)
-            | Self::Approve { .. }
+            Self::Create(new) => new.to.method().map_or(0, PaymentMethod::required_level).max(PAYMENTS_LEVEL),
+            Self::Approve { .. }
             | Self::Reject { .. }
             | Self::Retry { .. }
             | Self::Redeliver { .. }
@@ -79,6 +79,18 @@ pub enum RefundDestination {
     #[default]
     Original,
     Wallet,
+    GiftCard,
+}
+
+impl RefundDestination {
+    /// Returns the method that replaces those of the payments.
+    pub fn method(self) -> Option<PaymentMethod> {
+        match self {
+            Self::Original => None,
+            Self::Wallet => Some(PaymentMethod::Balance),
+            Self::GiftCard => Some(PaymentMethod::GiftCard),
+        }
+    }
 }
 
 /// A confirmation that staff have paid a buyer outside the system.

@@ -53,7 +53,10 @@ impl RefundSettings {
     /// # Errors
     /// The refund would turn test money into the balance of a wallet.
     pub fn check_test_money(&self, order: &Order, refund: &OrderRefund) -> Result<(), CodedRefusal> {
-        let mut to_wallet = refund.payouts.iter().filter(|payout| payout.method == PaymentMethod::Balance);
+        let mut to_wallet = refund
+            .payouts
+            .iter()
+            .filter(|payout| matches!(payout.method, PaymentMethod::Balance | PaymentMethod::GiftCard));
         if self.test_money_blocked && to_wallet.any(|payout| payout.payment.is_some_and(|id| order.is_test_payment(id)))
         {
             let detail = "money from test keys cannot be refunded to a wallet: refund to the original payment";

@@ -10,7 +10,7 @@ use super::{
     manual::ManualTerms,
     rules::{
         coupon::Coupon,
-        tax::{STANDARD_TAX_CLASS, TaxSettings},
+        tax::{GIFT_CARD_CLASS, STANDARD_TAX_CLASS, TaxSettings},
     },
     tax_decision::{TaxDecision, TaxFacts},
 };
@@ -41,9 +41,17 @@ impl Article {
 
     /// An article that is not shipped cannot be an export of goods, so its standard class is the digital one.
     pub fn tax_class<'a>(&'a self, tax: &'a TaxSettings) -> &'a str {
+        if self.is_gift_card() {
+            return GIFT_CARD_CLASS;
+        }
+
         let named = self.facts.tax_class.as_deref().unwrap_or(STANDARD_TAX_CLASS);
         let is_download = !self.needs_shipping() && named == STANDARD_TAX_CLASS;
         if is_download { tax.download_class().unwrap_or(named) } else { named }
+    }
+
+    pub fn is_gift_card(&self) -> bool {
+        self.facts.handling.is_gift_card
     }
 
     pub fn needs_shipping(&self) -> bool {
@@ -138,6 +146,15 @@ impl Basket {
             .filter(|(article, _)| article.sku == sku)
             .map(|(_, units)| *units)
             .fold(0, u32::saturating_add)
+    }
+
+    /// Returns an amount of each line, with 0 for gift cards.
+    pub(super) fn without_gift_cards(&self, amounts: &[i64]) -> Vec<i64> {
+        self.lines
+            .iter()
+            .zip(amounts)
+            .map(|((article, _), minor)| if article.is_gift_card() { 0 } else { *minor })
+            .collect()
     }
 
     /// See [`super::Priced::fields`].

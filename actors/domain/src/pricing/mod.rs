@@ -57,7 +57,7 @@ pub use self::{
             overseas_code,
         },
         status::RuleStatus,
-        tax::{RateComponent, STANDARD_TAX_CLASS, TaxClass, TaxRate, TaxSettings, WHOLE_PPM},
+        tax::{GIFT_CARD_CLASS, RateComponent, STANDARD_TAX_CLASS, TaxClass, TaxRate, TaxSettings, WHOLE_PPM},
         tax_policy::{TaxPolicy, TaxRegistration, TaxTerritory},
         trade::{TaxCalculation, ThresholdMode, TradeSettings},
     },

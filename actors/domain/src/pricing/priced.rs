@@ -40,11 +40,20 @@ pub struct Priced {
     pub agent_prices: Vec<(SkuId, i64)>,
     /// The amount that [`super::ManualTerms`] take off goods and shipping.
     pub waived_minor: i64,
+    /// The ids of the lines that sell gift cards.
+    pub gift_card_lines: Vec<u32>,
 }
 
 impl Priced {
     pub(super) fn is_above_maximum(&self) -> bool {
         self.tax.as_ref().is_some_and(|tax| tax.flags.contains(&TaxFlag::AboveMaximum))
+    }
+
+    /// Returns the total without the gift cards in it. `None` for a presale, whose payments cannot be divided.
+    pub fn payable_by_cards(&self) -> Option<Money> {
+        let bill = &self.bill;
+        let cards_minor: i64 = self.gift_card_lines.iter().map(|id| bill.lines[*id as usize - 1].payable_minor).sum();
+        bill.presale.is_none().then(|| Money::new(bill.grand_total().minor - cards_minor, bill.currency))
     }
 
     /// Returns the one of [`Self::agent_prices`] for a line, counted from 0. Gifts follow the

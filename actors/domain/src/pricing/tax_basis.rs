@@ -65,10 +65,11 @@ pub enum TaxReason {
     SmallBusiness,
     NotRegistered,
     NoRate,
+    GiftCard,
 }
 
 impl TaxReason {
-    pub const ALL: [Self; 12] = [
+    pub const ALL: [Self; 13] = [
         Self::Unrecorded,
         Self::Domestic,
         Self::HomeRate,
@@ -81,6 +82,7 @@ impl TaxReason {
         Self::SmallBusiness,
         Self::NotRegistered,
         Self::NoRate,
+        Self::GiftCard,
     ];
 
     pub fn as_str(self) -> &'static str {
@@ -97,6 +99,7 @@ impl TaxReason {
             Self::SmallBusiness => "SMALL_BUSINESS",
             Self::NotRegistered => "NOT_REGISTERED",
             Self::NoRate => "NO_RATE",
+            Self::GiftCard => "GIFT_CARD",
         }
     }
 }
@@ -154,7 +157,7 @@ impl TaxBasis {
     pub fn new(reason: TaxReason, place: &str, rate_ppm: u32) -> Self {
         let category = match reason {
             TaxReason::Export => TaxCategory::Export,
-            TaxReason::OutOfScope | TaxReason::NotRegistered => TaxCategory::OutOfScope,
+            TaxReason::OutOfScope | TaxReason::NotRegistered | TaxReason::GiftCard => TaxCategory::OutOfScope,
             TaxReason::IntraCommunity => TaxCategory::IntraCommunity,
             TaxReason::ReverseCharge => TaxCategory::ReverseCharge,
             TaxReason::ExemptCustomer | TaxReason::SmallBusiness => TaxCategory::Exempt,

@@ -9,7 +9,7 @@ use super::{
         place::{country_of_region, is_known_country, place_codes},
         postcode::{postcode_matches, region_by_postcode},
         postcode_rates::{AddressRates, PostcodeRate, has_local_taxes},
-        tax::{STANDARD_TAX_CLASS, TaxClass},
+        tax::{GIFT_CARD_CLASS, STANDARD_TAX_CLASS, TaxClass},
         tax_policy::{TaxPolicy, TaxRegistration, TaxTerritory},
     },
     tax_basis::{TaxBasis, TaxBuyer, TaxComponent, TaxFlag, TaxReason},
@@ -129,6 +129,7 @@ impl RuleSet {
     /// Decides the tax of a class of products that are delivered to a place.
     pub fn decide_tax(&self, class: &str, place: PricedPlace<'_>, facts: &TaxFacts, now_ms: i64) -> TaxDecision {
         match &self.tax.policy {
+            _ if class == GIFT_CARD_CLASS => TaxDecision::new(TaxReason::GiftCard, "", 0),
             Some(policy) => TaxedSale { set: self, policy, class: self.tax.class(class), facts, now_ms }.decide(place),
             None => TaxDecision::new(TaxReason::Unrecorded, "", self.tax.rate_ppm(class, place.0, place.1, now_ms)),
         }

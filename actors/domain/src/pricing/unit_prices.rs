@@ -3,7 +3,7 @@
 //! It is the calculation of an order, given only the rules that name or cover the SKU. It ends after
 //! the automatic promotions on items: a second unit would not get a discount on the order again.
 
-use std::sync::Arc;
+use std::{cell::LazyCell, sync::Arc};
 
 use super::{
     basket::{Article, ArticleFacts, Availability, Basket},
@@ -124,7 +124,7 @@ impl UnitPrices {
     }
 
     /// Prices one unit in the currency of its own price. The guest counts as admitted to every flash
-    /// sale. `facts` is called only if a promotion covers the SKU.
+    /// sale. `facts` is called only if a list or a promotion covers the SKU.
     pub fn price(
         &self,
         (sku, own_price): (SkuId, Money),
@@ -134,6 +134,11 @@ impl UnitPrices {
         now_ms: i64,
     ) -> UnitPrice {
         let listed = self.list_price(sku, own_price, now_ms);
+        let facts = LazyCell::new(facts);
+        if listed.price_list.is_some() && facts.handling.is_gift_card {
+            return own_price.into();
+        }
+
         let covering = self.broad_offers.iter().copied().filter(|at| {
             let promotion = &self.offers[*at].promotion;
             promotion.window().check(now_ms).is_ok() && promotion.covers(None, categories)
@@ -148,7 +153,7 @@ impl UnitPrices {
         let depends_on_budget = offers
             .iter()
             .any(|offer| offer.promotion.budget_minor.is_some() && offer.promotion.window().check(now_ms).is_ok());
-        let article = Article { sku, own_price: listed.price, facts: facts(), entries: Vec::new() };
+        let article = Article { sku, own_price: listed.price, facts: Arc::clone(&*facts), entries: Vec::new() };
         let basket = Basket {
             admitted: offers.iter().filter(|offer| offer.has_queue).map(|offer| offer.id).collect(),
             ..Basket::new(own_price.currency, vec![(article, 1)], now_ms)

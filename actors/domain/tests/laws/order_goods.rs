@@ -80,7 +80,7 @@ fn hold(id: u128, quantities: [u32; 2], is_shipped: bool) -> CaseHold {
 fn refund(id: u128, quantities: [u32; 2], hold: Option<CaseHold>) -> OrderCommand {
     let units = RefundScope::Units { lines: lines(quantities).collect(), shipping: false };
     let scope = if quantities == [0, 0] { RefundScope::Rest } else { units };
-    let request = RefundOrder { id: Uid(id), scope, to_wallet: false, restock: true, reason: String::new(), hold };
+    let request = RefundOrder { id: Uid(id), scope, to: None, restock: true, reason: String::new(), hold };
     OrderCommand::Refund { request: Box::new(request), policies: Arc::default(), approval_above_minor: None }
 }
 

@@ -32,7 +32,8 @@ fn capture(payment: u128, method: PaymentMethod, minor: i64, instalment: Option<
 }
 
 fn refund(id: u128, scope: RefundScope, to_wallet: bool, approval_above_minor: Option<i64>) -> OrderCommand {
-    let request = RefundOrder { id: Uid(id), scope, to_wallet, restock: true, reason: String::new(), hold: None };
+    let to = to_wallet.then_some(PaymentMethod::Balance);
+    let request = RefundOrder { id: Uid(id), scope, to, restock: true, reason: String::new(), hold: None };
     OrderCommand::Refund { request: Box::new(request), policies: Default::default(), approval_above_minor }
 }
 

@@ -12,6 +12,10 @@ pub(super) fn tax_correction() -> Command {
     Command::OrderAction { order: OrderId(Uid(7)), action: OrderAction::Correct(correction) }
 }
 
+pub(super) fn payment_by_card() -> Command {
+    Command::OrderAction { order: OrderId(Uid(7)), action: OrderAction::PayByCard(Uid(8)) }
+}
+
 pub(super) fn commands() -> [Command; 2] {
     let order = OrderId(Uid(7));
     let items = vec![(SkuId(Uid(1)), 2)];

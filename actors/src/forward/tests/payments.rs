@@ -84,7 +84,7 @@ fn refunds() -> impl Iterator<Item = RefundRequest> {
         create(RefundScope::Amount(cny(450)), RefundDestination::Original),
         create(RefundScope::Rest, RefundDestination::Wallet),
         create(RefundScope::Lines { lines: vec![(1, 2, 450)], shipping: true }, RefundDestination::Original),
-        create(RefundScope::LinesAndFee { lines: vec![(1, 2, 450)], shipping_minor: 50 }, RefundDestination::Original),
+        create(RefundScope::LinesAndFee { lines: vec![(1, 2, 450)], shipping_minor: 50 }, RefundDestination::GiftCard),
         RefundRequest::Approve { refund: DOCUMENT, by: "manager".into() },
         RefundRequest::Reject { refund: DOCUMENT, by: "manager".into(), reason: "used".into() },
         RefundRequest::Retry { refund: DOCUMENT },

@@ -108,7 +108,7 @@ fn gross_minor(order: &Order, chargebacks: &[Uid]) -> i64 {
 }
 
 fn booked(order: &Order, chargebacks: &[Uid]) -> Share {
-    let mut sum = Share::default();
+    let mut sum = Share { amount_minor: order.gift_card_sale_minor(chargebacks), tax_minor: 0 };
     credit_sale(order, chargebacks, &mut |account, minor| {
         sum.amount_minor += minor;
         sum.tax_minor += if account == LedgerAccount::TaxPayable { minor } else { 0 };

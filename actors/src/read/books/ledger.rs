@@ -1,12 +1,14 @@
-//! Compares the ledger with orders and wallets.
+//! Compares the ledger with orders, wallets and gift cards.
 //!
 //! Sales are summed from the lines of orders, not by `Settlement`, whose postings are to be checked.
 
 use agora_domain::{
-    Account, AccountId, Currency, Money, Order, OrderStatus, Uid,
+    Account, Currency, Kind, Money, Order, OrderStatus, Uid,
     books::{BooksDifference, BooksRule},
+    document::DocumentId,
     ledger::{LedgerAccount, LedgerRow},
     order::{Part, SaleBooking},
+    payments::GiftCard,
 };
 use agora_storage::Result;
 
@@ -17,6 +19,7 @@ pub(super) fn add_order(view: &ReadView, order: &Order, tally: &mut BooksTally) 
     if let Some(held) = order.held_amount() {
         tally.add_expected(BooksSum::Held(order.account), held);
     }
+    check_sold_cards(view, order, tally)?;
     let Some(received_minor) = order.received_minor() else { return Ok(()) };
     let mut credit =
         |account, minor| tally.add_expected(BooksSum::Ledger(account), Money::new(minor, order.total.currency));
@@ -27,6 +30,21 @@ pub(super) fn add_order(view: &ReadView, order: &Order, tally: &mut BooksTally) 
         credit(LedgerAccount::CustomerDeposits, received_minor - order.refunded_minor());
     }
     credit_sale(order, &view.chargebacks(order)?, &mut credit);
+    Ok(())
+}
+
+fn check_sold_cards(view: &ReadView, order: &Order, tally: &mut BooksTally) -> Result<()> {
+    let money = |minor: i64| Some(Money::new(minor, order.total.currency));
+    for &line_id in order.gift_card_lines() {
+        let cards = view.gift_cards_of(order.id)?.into_iter().filter(|stored| stored.card.line_id == Some(line_id));
+        let found = money(cards.map(|stored| stored.card.paid_minor()).sum());
+        tally.compare(
+            BooksRule::GiftCardSale,
+            (&order.id, order.id),
+            found,
+            money(order.gift_card_value_minor(line_id)),
+        );
+    }
     Ok(())
 }
 
@@ -54,8 +72,8 @@ pub(super) fn credit_sale(order: &Order, chargebacks: &[Uid], credit: &mut dyn F
 pub(super) fn check_account(view: &ReadView, account: &Account, tally: &mut BooksTally) -> Result<()> {
     for (&currency, wallet) in &account.wallets {
         tally.add_found(BooksSum::Held(account.id), currency, wallet.held_minor.into());
-        let booked_minor = view.ledger_credit_minor(LedgerAccount::Wallet(account.id), currency)?;
-        compare_wallet(account.id, currency, booked_minor, wallet.balance_minor.into(), tally);
+        let booked_minor = view.ledger_credit_minor(account.ledger_account(), currency)?;
+        compare_wallet(account.ledger_account(), currency, booked_minor, wallet.balance_minor.into(), tally);
     }
     Ok(())
 }
@@ -64,20 +82,34 @@ pub(super) fn check_row(view: &ReadView, row: &LedgerRow, tally: &mut BooksTally
     tally.result.checked.ledger_accounts += 1;
     let minor = row.credit_minor - row.debit_minor;
     tally.add_found(BooksSum::Trial, row.currency, minor);
-    let LedgerAccount::Wallet(id) = row.account else {
+    let (LedgerAccount::Wallet(id) | LedgerAccount::GiftCard(id)) = row.account else {
         tally.add_found(BooksSum::Ledger(row.account), row.currency, minor);
         return Ok(());
     };
-    if !view.account(id)?.is_some_and(|account| account.wallets.contains_key(&row.currency)) {
-        compare_wallet(id, row.currency, minor, 0, tally);
+    let holder: Option<Account> = view.entity(Kind::Account, id.0.0)?;
+    if !holder
+        .is_some_and(|holder| holder.ledger_account() == row.account && holder.wallets.contains_key(&row.currency))
+    {
+        compare_wallet(row.account, row.currency, minor, 0, tally);
     }
     Ok(())
 }
 
 /// Wallets are compared at once, because there may be too many for the sums in memory.
-fn compare_wallet(id: AccountId, currency: Currency, booked_minor: i128, balance_minor: i128, tally: &mut BooksTally) {
+fn compare_wallet(
+    account: LedgerAccount,
+    currency: Currency,
+    booked_minor: i128,
+    balance_minor: i128,
+    tally: &mut BooksTally,
+) {
     if booked_minor != balance_minor {
-        let difference = BooksDifference::new(BooksRule::WalletBalance, Some(id.to_string()), None);
+        let (rule, subject) = match account {
+            LedgerAccount::GiftCard(id) => (BooksRule::GiftCardBalance, DocumentId::<GiftCard>::from(id.0).to_string()),
+            LedgerAccount::Wallet(id) => (BooksRule::WalletBalance, id.to_string()),
+            _ => return,
+        };
+        let difference = BooksDifference::new(rule, Some(subject), None);
         tally.result.add(difference.with_figures(booked_minor, balance_minor, Some(currency)));
     }
 }

@@ -51,7 +51,7 @@ pub struct LimitsConfig {
     pub address_per_minute: u64,
     /// Writes, quotes and reads of carts of each customer, and of the guests at each address.
     pub buyer_writes_per_minute: u64,
-    /// Unknown coupon codes from each customer and from each address, and as many invite codes.
+    /// Unknown coupon codes from each customer and from each address, and as many invite and gift card codes.
     pub coupon_guesses_per_minute: u64,
     /// Registrations and new guests from each address.
     pub new_accounts_per_hour: u64,
@@ -178,6 +178,7 @@ enum LimitedAction {
     Write,
     CouponGuess,
     InviteGuess,
+    GiftCardGuess,
     ShopPassword,
     NewAccount,
     RestockRequest,
@@ -451,6 +452,16 @@ impl RequestLimits {
         Ok(())
     }
 
+    /// Counts unknown codes of gift cards like [`Self::count_guesses`], with a counter of their own.
+    ///
+    /// # Errors
+    /// 429 if the client had no guess left, whatever the value of `unknown`.
+    pub fn count_card_guesses(&self, principal: Principal, network: Option<IpAddr>, unknown: u64) -> ApiResult<()> {
+        let limit = self.config().coupon_guesses_per_minute;
+        buyer_clients(principal, network)
+            .try_for_each(|client| self.count_client((client, LimitedAction::GiftCardGuess), limit, unknown).map(drop))
+    }
+
     /// Counts wrong passwords of a closed shop like [`Self::count_guesses`], with a counter of their own.
     ///
     /// # Errors
@@ -505,6 +516,7 @@ impl RequestLimits {
             LimitedAction::Write => (MINUTE_NS, "writes and quotes in a minute"),
             LimitedAction::PageView => (MINUTE_NS, "page views in a minute"),
             LimitedAction::CouponGuess => (MINUTE_NS, "unknown coupon codes in a minute"),
+            LimitedAction::GiftCardGuess => (MINUTE_NS, "unknown gift card codes in a minute"),
             LimitedAction::InviteGuess => (MINUTE_NS, "unknown invite codes in a minute"),
             LimitedAction::ShopPassword => (MINUTE_NS, "wrong passwords of the shop in a minute"),
             LimitedAction::NewAccount => (60 * MINUTE_NS, "new accounts in an hour"),

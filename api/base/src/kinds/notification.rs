@@ -340,6 +340,7 @@ impl DocumentBody for Notification {
             ("medium=ALIPAY", TERMS_LEVEL),
             ("scene=revocation.received", TERMS_LEVEL),
             ("scene=revocation.declined", TERMS_LEVEL),
+            ("scene=gift_card.issued", TERMS_LEVEL),
             ("scene=stock.confirm", TERMS_LEVEL),
             ("scene=invoice.issued", TERMS_LEVEL),
             ("scene=order.vat_kept", TERMS_LEVEL),

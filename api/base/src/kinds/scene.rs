@@ -96,6 +96,8 @@ pub enum Scene {
     RevocationReceived,
     #[serde(rename = "revocation.declined")]
     RevocationDeclined,
+    #[serde(rename = "gift_card.issued")]
+    GiftCardIssued,
     #[serde(rename = "auth.code")]
     SignInCode,
     #[serde(rename = "automation.buyer")]
@@ -105,7 +107,7 @@ pub enum Scene {
 }
 
 impl Scene {
-    pub const ALL: [Self; 36] = [
+    pub const ALL: [Self; 37] = [
         Self::OrderConfirmed,
         Self::OrderBankDetails,
         Self::OrderReminder,
@@ -139,6 +141,7 @@ impl Scene {
         Self::StockConfirm,
         Self::RevocationReceived,
         Self::RevocationDeclined,
+        Self::GiftCardIssued,
         Self::SignInCode,
         Self::AutomationBuyer,
         Self::AutomationStaff,
@@ -180,6 +183,7 @@ impl Scene {
             Self::StockConfirm => "stock.confirm",
             Self::RevocationReceived => "revocation.received",
             Self::RevocationDeclined => "revocation.declined",
+            Self::GiftCardIssued => "gift_card.issued",
             Self::SignInCode => "auth.code",
             Self::AutomationBuyer => "automation.buyer",
             Self::AutomationStaff => "automation.staff",
@@ -196,6 +200,7 @@ impl Scene {
             self,
             Self::RevocationReceived
                 | Self::RevocationDeclined
+                | Self::GiftCardIssued
                 | Self::AftersaleRequested
                 | Self::StockConfirm
                 | Self::InvoiceIssued
@@ -265,6 +270,7 @@ impl Scene {
             | Self::EmailChanged
             | Self::OrderLink
             | Self::PaymentLink
+            | Self::GiftCardIssued
             | Self::RevocationReceived
             | Self::RevocationDeclined
             | Self::StockConfirm => Audience::Mailbox,

@@ -178,7 +178,7 @@ impl CheckedRule for NotificationTemplate {
             check.require(is_used || text.is_empty(), at, format_args!("is not used by {}", self.medium.as_str()));
             self.check_text(&mut check, at, text, is_body);
         }
-        if self.scene == Scene::SignInCode {
+        if matches!(self.scene, Scene::SignInCode | Scene::GiftCardIssued) {
             let has_code = |text: &String| {
                 TemplateText::parse(text).is_some_and(|text| text.variables.iter().any(|(name, _)| *name == "code"))
             };
@@ -205,6 +205,7 @@ impl DocumentBody for NotificationTemplate {
             ("medium=ALIPAY", TERMS_LEVEL),
             ("scene=revocation.received", TERMS_LEVEL),
             ("scene=revocation.declined", TERMS_LEVEL),
+            ("scene=gift_card.issued", TERMS_LEVEL),
             ("scene=stock.confirm", TERMS_LEVEL),
             ("scene=invoice.issued", TERMS_LEVEL),
             ("scene=order.vat_kept", TERMS_LEVEL),

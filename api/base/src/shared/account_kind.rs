@@ -9,5 +9,6 @@ pub const fn account_kind(kind: AccountKind) -> &'static str {
     match kind {
         AccountKind::Customer => "customer",
         AccountKind::House => "house",
+        AccountKind::GiftCard => "gift_card",
     }
 }

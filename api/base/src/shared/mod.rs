@@ -10,6 +10,7 @@ pub mod billing;
 pub mod buyers;
 pub mod conditions;
 pub mod entry_views;
+pub mod gift_codes;
 pub mod items;
 pub mod opening;
 pub mod opening_stock;

@@ -10,6 +10,7 @@ mod enquiries;
 mod exports;
 mod field_readers;
 mod filled_carts;
+mod gift_cards;
 mod handling;
 mod identities;
 mod lagging_node;

@@ -57,6 +57,8 @@ pub struct StorefrontCheckout<'a> {
     pub bank_details: &'a str,
     /// Whether buyers can ask for a fapiao.
     pub collects_fapiao: bool,
+    /// Whether the shop has gift cards, with which buyers can pay.
+    pub takes_gift_cards: bool,
     /// The mini programs whose shipments are reported to WeChat. Their buyers confirm a receipt there too.
     pub shipping_app_ids: Vec<&'a str>,
 }

@@ -229,6 +229,7 @@ async fn checkout(call: Call) -> ApiResult<Reply> {
             payment_methods: shown.rows.instant_payment_methods()?,
             bank_details: &shown.rows.offers.rules.checkout.bank_details,
             collects_fapiao: shown.rows.billing_offer()?.is_some_and(|offer| offer.contains("fapiao")),
+            takes_gift_cards: shown.rows.view().has_gift_cards(),
             shipping_app_ids: shown.rows.offers.rules.shipping_app_ids().collect(),
         }))
     })

@@ -98,6 +98,7 @@ struct VariantBody {
     counts_stock: Omittable<bool>,
     needs_shipping: Omittable<bool>,
     can_backorder: Omittable<bool>,
+    gift_card: Omittable<bool>,
     sellable: Omittable<bool>,
     /// Replaces its sale; null removes it. The price must be below the variant's own.
     sale: Omittable<Option<NewVariantSale>>,
@@ -384,6 +385,7 @@ fn variants_of(
             counts_stock: variant.counts_stock.0,
             needs_shipping: variant.needs_shipping.0,
             can_backorder: variant.can_backorder.0,
+            gift_card: variant.gift_card.0,
             sellable: variant.sellable.0,
             compare_at_minor,
             compare_at_kind: variant.compare_at_kind.0,

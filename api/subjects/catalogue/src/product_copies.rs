@@ -102,6 +102,7 @@ fn copy_of(rows: &ReadView, product: &Product) -> ApiResult<ProductFields> {
             counts_stock: variant.counts_stock,
             needs_shipping: variant.needs_shipping,
             can_backorder: variant.can_backorder,
+            gift_card: variant.gift_card.then_some(true),
             sellable: Some(sku.terms.sellable || product.paused_skus().any(|paused| paused == sku.id)),
             ..RequestedVariant::like(variant, RequestedSku::New { code, price: sku.terms.price, on_hand_units: 0 })
         });

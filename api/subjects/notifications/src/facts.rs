@@ -31,6 +31,7 @@ use crate::{
     automations::with_step,
     consumers,
     demands::{awaits_transfer, can_demand},
+    gift_cards,
     invoices::with_invoice,
     recipients::{customer_of, staff_of},
     remarks::{account_request, remarks},
@@ -168,6 +169,7 @@ pub fn facts(
         Scene::AgentReviewed => decisions::facts(message, to_portal(facts, language, "")),
         Scene::WithdrawalRequested => requested_withdrawal(view, message)?,
         Scene::AgentApplied => about::<Agent>(view, message)?.map(|agent| application(message, agent)),
+        Scene::GiftCardIssued => gift_cards::variables(api, view, message, language.id)?,
         Scene::SignInCode => code_in(api, view, message)?.map(|code| Variables { code, ..facts }),
         Scene::PasswordReset
         | Scene::Invitation

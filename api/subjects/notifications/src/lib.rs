@@ -10,6 +10,7 @@ pub mod channels;
 mod consumers;
 mod demands;
 mod facts;
+mod gift_cards;
 mod inbox;
 mod invoices;
 mod jobs;

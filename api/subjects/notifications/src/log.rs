@@ -120,8 +120,9 @@ struct NotificationContent {
 
 pub fn shown(call: &Call, view: &ReadView, document: &Document, message: &Notification) -> ApiResult<NotificationView> {
     let address = address_of(view, message)?;
-    let is_to_customer =
-        message.customer_id.is_some() || message.scene == Scene::SignInCode || message.scene.is_about_revocation();
+    let is_to_customer = message.customer_id.is_some()
+        || matches!(message.scene, Scene::SignInCode | Scene::GiftCardIssued)
+        || message.scene.is_about_revocation();
     let may_know = !is_to_customer || call.may(Permission::CustomersRead);
     let recipient = address.clone().filter(|_| may_know).map(|address| match message.medium {
         Medium::Email => call.caller.shown_email(address),

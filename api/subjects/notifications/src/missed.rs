@@ -26,7 +26,8 @@ pub fn code_of_copy(original: Uid) -> String {
 pub fn prohibition(scene: Scene) -> Option<&'static str> {
     match scene.audience() {
         Audience::Mailbox
-            if !scene.is_about_revocation() && !matches!(scene, Scene::OrderLink | Scene::PaymentLink) =>
+            if !scene.is_about_revocation()
+                && !matches!(scene, Scene::OrderLink | Scene::PaymentLink | Scene::GiftCardIssued) =>
         {
             Some("the link of this message opens an account: request a new one")
         }

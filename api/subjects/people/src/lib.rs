@@ -11,6 +11,7 @@ mod customer_fields;
 mod customer_notes;
 mod customers;
 mod first_owner;
+mod gift_cards;
 mod identities;
 mod inputs;
 mod invitations;
@@ -42,8 +43,7 @@ use agora_api_base::{
 };
 use agora_domain::document::DocumentRules;
 
-pub const SUBJECT: Subject =
-    Subject { kinds: KINDS, chapter: CHAPTER, start: privacy::start, write_metrics, ..Subject::of(endpoints) };
+pub const SUBJECT: Subject = Subject { kinds: KINDS, chapter: CHAPTER, start, write_metrics, ..Subject::of(endpoints) };
 
 static KINDS: &[DocumentRules] = &[
     DocumentRules::of::<identities::sms_count::SmsCount>(),
@@ -60,6 +60,7 @@ const CHAPTER: Chapter = Chapter {
         ("erasures", "Erasures", "Requests to erase the personal data of a customer, and their progress."),
         ("accounts", "Accounts", "Every buyer has an account. Its id is the `user_id` of an order."),
         ("wallets", "Wallets", "The balance that an account can pay with."),
+        ("gift-cards", "Gift cards", "Balances that anybody with their code can pay with."),
         ("wallet-credits", "Wallet credits", "Credits that wait for the approval of a second person."),
         (
             "auth",
@@ -79,6 +80,11 @@ const CHAPTER: Chapter = Chapter {
     ],
 };
 
+fn start(api: &ApiState) {
+    privacy::start(api);
+    gift_cards::codes::start(api);
+}
+
 fn endpoints() -> Vec<Endpoint> {
     [
         accounts::endpoints(),
@@ -91,6 +97,7 @@ fn endpoints() -> Vec<Endpoint> {
         identities::endpoints(),
         wallets::endpoints(),
         wallet_credits::endpoints(),
+        gift_cards::routes::endpoints(),
         sign_in::endpoints(),
         new_shop::endpoints(),
         password_links::endpoints(),

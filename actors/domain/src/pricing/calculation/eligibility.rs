@@ -99,6 +99,7 @@ impl<'a> Worksheet<'a> {
         let is_offered = |line: &usize| {
             self.basket.agreed.as_ref().is_none_or(|agreed| agreed.lines[*line].offers.contains(&offer.id))
                 && selected.as_ref().is_none_or(|lines| lines[*line])
+                && !self.basket.lines[*line].0.is_gift_card()
         };
         let (mut open, mut first_closed) = (Vec::new(), None);
         for line in (0..self.basket.lines.len()).filter(is_offered) {

@@ -15,7 +15,8 @@ impl<'a> Worksheet<'a> {
             let earlier = self.bill.lines.iter().chain(lines.iter().map(|one| &one.line)).filter(|line| line.gift);
             let earlier: Vec<_> = earlier.map(|line| (line.sku, line.quantity)).collect();
             let in_stock = self.availability.gift(sku_id, &earlier).filter(|(_, left)| *left >= u64::from(quantity));
-            let (article, _) = in_stock.ok_or(Obstacle::MissingGift(sku_id))?;
+            let (article, _) =
+                in_stock.filter(|(article, _)| !article.is_gift_card()).ok_or(Obstacle::MissingGift(sku_id))?;
             let has_no_carrier = article.needs_shipping() && !self.can_send_gifts();
             if has_no_carrier || self.availability.bars_gift(sku_id, self.basket, &self.bill) {
                 return Err(RejectionReason::GiftNotDeliverable.into());

@@ -48,7 +48,8 @@ impl Worksheet<'_> {
     pub fn add_own_discount(&mut self) {
         let basket = self.basket;
         let Some(discount) = basket.manual.as_ref().and_then(|terms| terms.discount.as_ref()) else { return };
-        let left_minor: i64 = self.totals.iter().sum();
+        let totals = basket.without_gift_cards(&self.totals);
+        let left_minor: i64 = totals.iter().sum();
         let (kind, wanted_minor) = match discount.off_bps {
             Some(bps) => (PromotionType::Percent, percentage(left_minor, bps, self.bill.settings.rounding)),
             None => (PromotionType::Fixed, discount.off_minor.unwrap_or(0)),
@@ -57,7 +58,7 @@ impl Worksheet<'_> {
         if amount_minor <= 0 {
             return;
         }
-        for (line, part) in allocate(amount_minor, &self.totals).into_iter().enumerate() {
+        for (line, part) in allocate(amount_minor, &totals).into_iter().enumerate() {
             self.totals[line] -= part;
             self.bill.lines[line]
                 .discounts

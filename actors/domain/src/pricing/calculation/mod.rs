@@ -25,7 +25,7 @@ pub use self::arithmetic::spread;
 pub(crate) use self::arithmetic::{allocate, round, share_of_units};
 pub use self::other_place::PlacedGoods;
 pub(crate) use self::tax::mean_rate_ppm;
-use self::worksheet::{Worksheet, check_total};
+use self::worksheet::{Worksheet, check_total, line_id};
 use super::{
     basket::{Availability, Basket},
     priced::Priced,
@@ -84,6 +84,9 @@ pub(super) fn price_with(
         presale.balance_minor = grand_total - presale.deposit_minor;
     }
     let has_flash_sale = bill.promotions.iter().any(|promotion| promotion.is_flash_sale);
+    // A line that an edit keeps has its tax, even if its SKU has become a gift card since.
+    let is_card = |at: &usize| basket.lines[*at].0.is_gift_card() && bill.lines[*at].tax_minor == 0;
+    let gift_card_lines = (0..basket.lines.len()).filter(is_card).map(line_id).collect();
     Ok(Priced {
         bill,
         fields: basket.entries(),
@@ -96,5 +99,6 @@ pub(super) fn price_with(
         has_flash_sale,
         agent_prices,
         waived_minor,
+        gift_card_lines,
     })
 }

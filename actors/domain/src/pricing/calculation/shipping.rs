@@ -51,7 +51,8 @@ impl Worksheet<'_> {
         let Some(zone) = template.zone(country, region, postcode) else {
             return refuse(&format!("does not deliver to {}", region.unwrap_or(country)));
         };
-        let is_free = zone.free_over_minor.is_some_and(|needed| self.counted().iter().sum::<i64>() >= needed);
+        let counted_minor = || self.basket.without_gift_cards(self.counted()).iter().sum::<i64>();
+        let is_free = zone.free_over_minor.is_some_and(|needed| counted_minor() >= needed);
         let fee_minor = if is_free { 0 } else { check_total(fee(zone, size(self.basket.lines.iter(), template.by)))? };
         let agreed = self.basket.agreed.as_ref().map(|agreed| agreed.shipping.clone()).unwrap_or_default();
         let given_minor = self.basket.app_fee_minor.or(agreed.fee_minor);

@@ -32,9 +32,13 @@ impl Worksheet<'_> {
         if self.tariff.is_none_or(|(template, _)| template.tax_like_goods != Some(true)) || self.totals.is_empty() {
             return [(shipping.tax_rate_ppm, 1)].into();
         }
-        let are_free = self.totals.iter().all(|total| *total == 0);
+        let totals = self.basket.without_gift_cards(&self.totals);
+        let are_free = totals.iter().all(|total| *total == 0);
         let mut weights = BTreeMap::new();
-        for (line, total) in self.bill.lines.iter().zip(&self.totals) {
+        for (at, (line, total)) in self.bill.lines.iter().zip(&totals).enumerate() {
+            if self.basket.lines[at].0.is_gift_card() {
+                continue;
+            }
             *weights.entry(line.tax_rate_ppm).or_default() += if are_free { line.quantity.into() } else { *total };
         }
         weights

@@ -19,7 +19,7 @@ use crate::{
         rule_set::RuleSet,
         rules::{
             shipping::ShippingTemplate,
-            tax::{TaxClass, WHOLE_PPM},
+            tax::{GIFT_CARD_CLASS, TaxClass, WHOLE_PPM},
         },
         tax_basis::{OrderTax, TaxBasis, TaxComponent, TaxDeduction, TaxFlag},
         tax_decision::{TaxDecision, TaxFacts},
@@ -290,7 +290,9 @@ impl RuleSet {
         let totals: Vec<i64> = purchased.map(|line| line.total_minor - line.discount_minor()).collect();
         if let Some(shipping) = &sold.shipping {
             let template = self.template_of(shipping.method).filter(|one| one.tax_like_goods != Some(true));
-            let is_service = |at: usize| self.tax.class(classes[at]).is_some_and(TaxClass::is_service);
+            let is_service = |at: usize| {
+                classes[at] == GIFT_CARD_CLASS || self.tax.class(classes[at]).is_some_and(TaxClass::is_service)
+            };
             let are_services = (0..totals.len()).all(is_service);
             match template {
                 Some(template) => sheet.fee = Some(decide(&template.tax_class)),

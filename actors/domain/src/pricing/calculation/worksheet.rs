@@ -4,7 +4,7 @@ use serde_json::json;
 
 use super::arithmetic::scale;
 use crate::{
-    catalogue::{PriceCandidate, PriceQuery},
+    catalogue::{PriceCandidate, PriceQuery, price_candidates},
     document::{CodedRefusal, RefusalCode},
     id::SkuId,
     money::AMOUNT_MINOR_MAX,
@@ -129,6 +129,10 @@ impl<'a> Worksheet<'a> {
         let Basket { currency, ref buyer, now_ms, .. } = *self.basket;
         let (sku, own_price, customer_level) = (article.sku, article.own_price, buyer.level.as_deref());
         let query = PriceQuery { sku, own_price, currency, quantity, customer_level, agent_tier, at_ms: now_ms };
+        // A sale would lower the value of a card. Lists only give it prices in other currencies.
+        if article.is_gift_card() && own_price.currency == currency {
+            return price_candidates(&query, []).pop();
+        }
         self.rules.set().lowest_price(&query)
     }
 

@@ -21,6 +21,8 @@ use crate::{
 
 /// The class of products and shipping fees that name none.
 pub const STANDARD_TAX_CLASS: &str = "standard";
+/// Stands for the class of gift cards, which are never taxed. No code of a shop has a line break.
+pub const GIFT_CARD_CLASS: &str = "\ngift_card";
 /// 100 % in parts per million.
 pub const WHOLE_PPM: u32 = 1_000_000;
 const CLASSES_MAX: usize = 50;
@@ -196,6 +198,10 @@ impl TaxSettings {
 
     /// Returns the rate that a class lists for a place, or 0. It ignores the policy.
     pub fn rate_ppm(&self, class: &str, country: &str, region: Option<&str>, now_ms: i64) -> u32 {
+        if class == GIFT_CARD_CLASS {
+            return 0;
+        }
+
         let own = self.class(class).filter(|class| !class.is_service() || !class.has_standard_rates());
         let class = own.or_else(|| self.class(STANDARD_TAX_CLASS));
         class.and_then(|class| class.rate_in(country, region, now_ms)).map_or(0, |rate| rate.rate_ppm)

@@ -51,6 +51,7 @@ impl ReportedSales {
         }
 
         let mut left = self.by_order.get(&order.id.0).cloned().unwrap_or_default();
+        left.entry(0).or_default()[0] += order.gift_card_sale_minor(&view.chargebacks(order).unwrap());
         for paper in &papers {
             for rate in &paper.rates {
                 let [net, tax] = left.entry(rate.tax_rate_ppm).or_default();
@@ -96,7 +97,8 @@ fn assert_gifts_have_own_rates(order: &Order) {
 fn assert_growth_has_rate(order: &Order, points_per_yuan: i64) {
     for (step, part) in &order.parts {
         if let Part::Growth(points) = part {
-            let yuan = order.clone().at_version((*step).into()).payable().minor / 100;
+            let paid = order.clone().at_version((*step).into());
+            let yuan = (paid.payable().minor - paid.gift_card_sale_minor(&[])) / 100;
             assert_eq!(*points, (yuan * points_per_yuan).unsigned_abs(), "the order has lost its rate of growth");
         }
     }
@@ -129,6 +131,7 @@ impl RandomShop {
 
             assert_fee_has_taxed_parts(order);
             assert_gifts_have_own_rates(order);
+            self.check_cards(order);
 
             let has_units = order.line_progress().iter().any(|line| line.unshipped > 0);
             assert!(has_units || !OrderStatus::TO_SHIP.contains(&order.status()), "{} is stuck", order.id);

@@ -1,7 +1,7 @@
 //! Random lives of orders across subjects, in shops whose rules change in between.
 //!
 //! `steps` has the actions, and what a buyer may gain by one and its reversal. `laws` has what holds after
-//! each of them. With `AGORA_LONG=1` there are 125,000 steps, in 2,500 shops. `AGORA_SEED=100..200` runs
+//! each of them. With `AGORA_LONG=1` there are 150,000 steps, in 2,500 shops. `AGORA_SEED=100..200` runs
 //! some shops, and `AGORA_SEED=7` one, with all its requests in the output.
 //!
 //! Seeds from 10,000 are shops with a tax policy, whose buyers `markets` draws.
@@ -9,6 +9,7 @@
 //!
 //! Some seeds also open the shop of `limits`, in which staff and agents meet the defaults of the setup.
 
+mod cards;
 mod laws;
 mod limits;
 mod markets;
@@ -26,7 +27,7 @@ use agora_domain::{AccountId, Order, id::PrefixedId};
 use super::*;
 use crate::tests::{agents::commissions::reviewer, invoices::electronic::with_vies, provider_bench::pausable_world};
 
-/// Each shop has one life for each. Only the mock has disputes.
+/// Each shop has one life for each, and one with gift cards. Only the mock has disputes.
 const PAYMENT_METHODS: [&str; 5] = ["balance", "mock", "cash_on_delivery", "bank_transfer", "mock"];
 const STEPS_PER_LIFE: u64 = 10;
 /// The difference between the lamp's price and its price for agents who buy two. No other SKU has one.
@@ -318,16 +319,21 @@ async fn live(seed: u64) -> BTreeSet<steps::Action> {
     let shop = RandomShop::open(bench, seed).await;
     let mut reported = laws::ReportedSales::default();
     let mut granted = BTreeSet::<steps::Action>::new();
-    for (place, method) in PAYMENT_METHODS.into_iter().enumerate() {
+    for (place, method) in PAYMENT_METHODS.into_iter().chain(["gift_card"]).enumerate() {
+        let has_cards = method == "gift_card";
         let life = match old_buyer {
             Some(buyer) if place == 0 => shop.resume(buyer).await,
-            _ => shop.place(method).await,
+            _ if has_cards => Box::pin(shop.place_with_cards()).await,
+            _ => shop.place(method, None).await,
         };
         for _ in 0..STEPS_PER_LIFE {
+            if has_cards {
+                Box::pin(shop.card_step(&life)).await;
+            }
             let action = Box::pin(shop.step(&life, &granted)).await;
             granted.extend(action);
             // The mock provider reports, and invoices are issued.
-            sleep(Duration::from_millis(if method == "mock" { 300 } else { 150 })).await;
+            sleep(Duration::from_millis(if method == "mock" || has_cards { 300 } else { 150 })).await;
             shop.check_laws(&life, &mut reported);
         }
     }

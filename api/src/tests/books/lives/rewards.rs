@@ -3,6 +3,7 @@
 use agora_domain::{
     agents::{Agent, AgentBalance, Commission},
     document::DocumentId,
+    order::PaymentMethod,
     payments::Refund,
 };
 
@@ -127,7 +128,13 @@ impl RandomShop {
             let refund = self.rows().content::<Refund>(granted.id).unwrap().unwrap();
             let confirm = format!("refunds/{}/confirm", DocumentId::<Refund>::from(granted.id));
             for payout in &refund.payouts {
-                assert!(!is_in_debt || payout.sent().minor == 0, "an agent in debt gets {}", payout.sent());
+                // Its holder need not be the buyer.
+                let refills_card = payout.provider == PaymentMethod::GiftCard;
+                assert!(
+                    !is_in_debt || refills_card || payout.sent().minor == 0,
+                    "an agent in debt gets {}",
+                    payout.sent()
+                );
                 if !payout.awaits_staff() || self.below(3) == 0 {
                     continue;
                 }

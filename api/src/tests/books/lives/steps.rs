@@ -76,7 +76,7 @@ fn has_revisions_left(order: &Order) -> bool {
 
 impl RandomShop {
     /// Places the order of a new buyer, who is an agent or was referred by one.
-    pub(super) async fn place(&self, method: &str) -> Life {
+    pub(super) async fn place(&self, method: &str, further_line: Option<Value>) -> Life {
         let has_cheques =
             self.bench.state.shop.rules().unwrap().checkout.payment_methods.contains(&PaymentMethod::Manual(1));
         let method = if has_cheques && method == "bank_transfer" { "manual_1" } else { method };
@@ -95,6 +95,7 @@ impl RandomShop {
             let engraved = merge([self.pick(&lines), json!({"fields": {"engraving": "Ada"}})]);
             lines.insert(self.below(lines.len()), engraved);
         }
+        lines.extend(further_line);
 
         let order = json!({
             "user_id": buyer, "agent_id": agent, "items": lines, "shipping_method_id": self.shipping_method,

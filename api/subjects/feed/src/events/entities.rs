@@ -3,7 +3,7 @@
 use agora_api_base::{
     components::{DeriveSchema, require},
     response::{money::MoneyView, text::Text},
-    shared::account_kind::{ACCOUNT_KINDS, account_kind},
+    shared::account_kind::account_kind,
 };
 use agora_api_orders::orders::order_event_schema;
 use agora_api_stock::stock::{MovementData, describe_movement};
@@ -50,7 +50,7 @@ struct OrderUnitsData {
 #[derive(Serialize, JsonSchema)]
 struct NewAccountData<'a> {
     name: &'a str,
-    #[schemars(extend("enum" = ACCOUNT_KINDS))]
+    #[schemars(extend("enum" = ["customer", "house", "gift_card"]))]
     kind: &'static str,
 }
 
@@ -106,7 +106,7 @@ pub fn entity_schema(aggregate: &str, event_type: &str) -> DeriveSchema {
         (_, "inventory.stock.adjusted") => movement_or::<StockAdjustmentData<'_>>,
         (_, "inventory.stock.transferred" | "inventory.stock.changed") => movement,
         ("sku", _) => movement_or::<OrderUnitsData>,
-        (_, "customer.account.created") => NewAccountData::json_schema,
+        (_, "customer.account.created" | "wallet.balance.opened") => NewAccountData::json_schema,
         (_, "wallet.balance.adjusted") => WalletAdjustmentData::json_schema,
         ("account", _) => OrderMoneyData::json_schema,
         ("claim", _) => ClaimData::json_schema,

@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use agora_api_orders::orders::{order_event_type, order_event_types};
 use agora_api_stock::stock::movement_event_type;
 use agora_domain::{
-    AccountEvent, Change, ClaimEvent, DocumentEvent, QuotaEvent, SkuEvent,
+    AccountEvent, AccountKind, Change, ClaimEvent, DocumentEvent, QuotaEvent, SkuEvent,
     claim::{self, SKU_CODES},
     document::all_kinds,
 };
@@ -40,6 +40,7 @@ const TYPES: [(&str, &[&str]); 4] = [
         "account",
         &[
             "customer.account.created",
+            "wallet.balance.opened",
             "wallet.balance.adjusted",
             "wallet.balance.held",
             "wallet.balance.released",
@@ -108,6 +109,7 @@ pub fn event_type(change: &Change) -> Cow<'static, str> {
         },
         Change::Order(_, event) => order_event_type(event),
         Change::Account(_, event) => match event {
+            AccountEvent::Created { kind: AccountKind::GiftCard, .. } => "wallet.balance.opened",
             AccountEvent::Created { .. } => "customer.account.created",
             AccountEvent::Adjusted { .. } => "wallet.balance.adjusted",
             AccountEvent::Held { .. } => "wallet.balance.held",

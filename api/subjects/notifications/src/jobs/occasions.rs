@@ -27,6 +27,7 @@ use crate::{
     automations,
     consumers::{confirming_step, is_bank_transfer, receipt},
     demands::awaits_transfer,
+    gift_cards,
     invoices::announcement,
     missed::READ_MAX,
     remarks::NEW_NUMBER,
@@ -177,8 +178,8 @@ fn of_order(
     if matches!(event.parts(), [Part::Reconfirmed]) {
         all.push(occasion(Scene::OrderConfirmed));
     }
-    let has_new_total =
-        order.parts_of(step).any(|part| matches!(part, Part::Replaced { total, .. } if *total != order.total));
+    let has_new_total = matches!(event.parts(), [Part::PartialReceipt(_), Part::PaidByCard(_), ..])
+        || order.parts_of(step).any(|part| matches!(part, Part::Replaced { total, .. } if *total != order.total));
     if let Some(own) = order.payment_method().filter(|method| method.is_own() && awaits_transfer(&order)) {
         // The text of the bank details would be wrong, so a confirmation has the method's instructions.
         let chosen = (1..=step).find(|at| order.parts_of(*at).any(|part| *part == Part::PaymentMethod(own)));
@@ -215,7 +216,7 @@ fn of_order(
     }
     let scene = match (before, status) {
         (Some(OrderStatus::Paid | OrderStatus::Confirmed), OrderStatus::Shipped) if !has_parcel => {
-            Some(Scene::OrderShipped)
+            (!order.sells_only_gift_cards()).then_some(Scene::OrderShipped)
         }
         (Some(OrderStatus::Shipped | OrderStatus::Delivered), OrderStatus::Completed) => Some(Scene::OrderCompleted),
         (Some(OrderStatus::DepositPaid), OrderStatus::AwaitingBalance) => {
@@ -256,6 +257,9 @@ fn of_document(
                 order_id,
                 ..about(Scene::RefundSucceeded)
             })
+        }
+        "wallet.gift_card.created" | "wallet.gift_card.activated" | "wallet.gift_card.resent" => {
+            gift_cards::announcement(view, &parse_body(id, body)?, about(Scene::GiftCardIssued))?
         }
         "billing.invoice.issued" | "billing.invoice.credited" => {
             Some(announcement(&parse_body(id, body)?, about(Scene::InvoiceIssued)))

@@ -163,7 +163,9 @@ fn legal_links(wording: &Wording<'_>) -> Vec<(String, String)> {
 
 /// Whether the e-mail is useless without its link, which opens an account or an order.
 pub(super) fn has_private_link(scene: Scene) -> bool {
-    scene.audience() == Audience::Mailbox && scene != Scene::EmailChanged && !scene.is_about_revocation()
+    scene.audience() == Audience::Mailbox
+        && !matches!(scene, Scene::EmailChanged | Scene::GiftCardIssued)
+        && !scene.is_about_revocation()
 }
 
 fn has_bill(scene: Scene) -> bool {

@@ -82,7 +82,7 @@ pub(super) fn sample(scene: Scene, language: ShopLanguage, shop: &SendingShop) -
         available: Some(3),
         title: text(if scene == Scene::InvoiceIssued { "invoice" } else { "title" }),
         email: "buyer@example.com".to_owned(),
-        code: "123456".to_owned(),
+        code: if scene == Scene::GiftCardIssued { "K7QM-4DTX-9HWA-B2VN" } else { "123456" }.to_owned(),
         role: None,
         legal_texts: Vec::new(),
         statement: scene.is_about_revocation().then(|| MessageStatement {

@@ -38,6 +38,7 @@ use agora_domain::{
     command::CODE_CHARS_MAX,
     document::{DocumentId, TERMS_LEVEL},
     fields::{FieldOwner, FieldValues, GivenValues},
+    order::PaymentMethod,
     people::Permission,
     pricing::ShippingMethod,
     purchase::{Destination, Purchase, PurchaseExtras, QUEUE_PASSES_MAX},
@@ -89,7 +90,8 @@ struct CartCheckout {
     /// Required if the cart has `needs_shipping` and no method.
     #[schemars(with = "Option<DocumentId<ShippingMethod>>")]
     shipping_method_id: Option<String>,
-    /// Required for a guest, unless `expected_total` is 0. One of the cart's `payment_methods`.
+    /// Required for a guest, unless `expected_total` is 0. One of the cart's `payment_methods`, or `gift_card`
+    /// if the buyer pays with cards first and then chooses a method for the rest.
     payment_provider: Option<GivenPaymentMethod>,
     #[schemars(length(max = QUEUE_PASSES_MAX))]
     queue_tokens: Option<Vec<String>>,
@@ -232,12 +234,14 @@ async fn complete(
         return Err(Problem::new(Code::Forbidden, detail));
     }
     let in_cart = purchase_of(cart);
+    let chosen_method = chosen.purchase.payment_method;
     let mut purchase = Purchase {
         account: in_cart.account,
         items: in_cart.items,
         coupon_codes: in_cart.coupon_codes,
         destination: chosen.purchase.destination.or(in_cart.destination),
         shipping_method: chosen.purchase.shipping_method.or(in_cart.shipping_method),
+        payment_method: chosen_method.filter(|method| *method != PaymentMethod::GiftCard),
         ..chosen.purchase
     };
     call.check_delivery(view, &purchase)?;
@@ -248,7 +252,7 @@ async fn complete(
         let email = chosen.email.as_ref().or(cart.email.as_ref()).ok_or_else(|| missing("/email"))?;
         // The leader rejects the order if it is not free after all.
         if purchase.expected_total.is_none_or(|total| total.minor != 0) {
-            purchase.payment_method.ok_or_else(|| missing("/payment_provider"))?;
+            chosen_method.ok_or_else(|| missing("/payment_provider"))?;
         }
 
         check_not_disabled(view, email)?;

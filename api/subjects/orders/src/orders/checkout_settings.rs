@@ -89,6 +89,10 @@ impl CheckoutPatch {
     fn into_changes(self) -> ApiResult<FieldChanges> {
         let (mut check, mut changes) = (Check::default(), FieldChanges::default());
         if let Some(Some(methods)) = &self.payment_methods.0 {
+            if methods.contains(&PaymentMethod::GiftCard) {
+                let message = format_args!("must not have gift_card: every card with a balance is accepted");
+                check.wrong(format_args!("/payment_methods"), "INVALID", message);
+            }
             let distinct = PaymentMethod::every().filter(|method| methods.contains(method)).count();
             if distinct == 0 || distinct < methods.len() {
                 check.wrong(

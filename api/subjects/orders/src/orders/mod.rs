@@ -6,6 +6,7 @@ mod checkout_settings;
 mod event_data;
 mod events;
 mod export;
+mod gift_cards;
 mod goods_views;
 pub(crate) mod hidden_codes;
 mod history;
@@ -100,6 +101,7 @@ pub fn endpoints() -> Vec<Endpoint> {
     reads
         .into_iter()
         .chain(steps::endpoints())
+        .chain(gift_cards::endpoints())
         .chain([removals::endpoint(), own_fields::endpoint()])
         .chain(tax_corrections::endpoints())
         .chain(manual::endpoints())

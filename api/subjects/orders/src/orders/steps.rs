@@ -137,7 +137,7 @@ async fn submit(call: &Call, order: OrderId, mut command: Command) -> ApiResult<
             OrderAction::ChangeAddress(to) | OrderAction::Correct(OrderCorrection::ChangeAddressAtSamePrice(to)) => {
                 check_destination(call, order, &Destination::Address(to.clone()), None).await?;
             }
-            OrderAction::ProcessDue | OrderAction::Staff(_) | OrderAction::Correct(_) => {}
+            OrderAction::ProcessDue | OrderAction::PayByCard(_) | OrderAction::Staff(_) | OrderAction::Correct(_) => {}
         }
     }
     show_written(call, Success::Ok, &call.write_under(key, command).await?)

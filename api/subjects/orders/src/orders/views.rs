@@ -84,6 +84,9 @@ pub struct OrderView<'a> {
     /// The amount of the next payment. Absent once it is paid or cancelled.
     #[serde(skip_serializing_if = "Option::is_none")]
     amount_due: Option<MoneyView>,
+    /// True if it sells gift cards, or was refunded to a new one. Its `/gift-cards` lists them.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    has_gift_cards: bool,
     /// The delivery time that the buyer was promised, in working days.
     #[serde(skip_serializing_if = "Option::is_none")]
     delivery_days: Option<DeliveryDays>,
@@ -283,6 +286,7 @@ impl<'a> OrderView<'a> {
                 },
             },
             amount_due: order.amount_due().map(MoneyView::from),
+            has_gift_cards: order.has_gift_cards(),
             delivery_days: detailed.and_then(Order::delivery_days),
             rates_from: detailed.and_then(Order::rate_origins),
             lines: Lines { order, bill, reader: None },

@@ -132,7 +132,11 @@ impl ReceiptSelection {
     /// Whether a posting of an order debits the account of a selected method in the period.
     fn may_have(&self, (_, posting): &PlacedPosting) -> bool {
         let is_of = |leg: &Leg, method: PaymentMethod| {
-            let buyer = if let LedgerAccount::Wallet(holder) = leg.account { holder } else { AccountId::NOBODY };
+            let buyer = if let LedgerAccount::Wallet(holder) | LedgerAccount::GiftCard(holder) = leg.account {
+                holder
+            } else {
+                AccountId::NOBODY
+            };
             leg.account == method.payout_account(buyer)
                 || (leg.account, method) == (LedgerAccount::MockPayments, PaymentMethod::Mock)
         };

@@ -50,7 +50,7 @@ pub async fn respond(call: &Call, request: &NewRefund) -> ApiResult<Reply> {
     let planned = order.plan_refund(&request.for_order(Uid(0)), &rules.policies).map_err(refused)?;
     let approval = approval_rules(call, &view)?;
     approval.settings.check_test_money(&order, &planned).map_err(refused)?;
-    for payout in planned.payouts.iter().filter(|_| request.to == RefundDestination::Wallet) {
+    for payout in planned.payouts.iter().filter(|_| request.to != RefundDestination::Original) {
         let payment = payout.payment.map_or(Ok(None), |id| view.content::<Payment>(id))?;
         payment.as_ref().map_or(Ok(()), Payment::check_no_excess).map_err(refused)?;
     }

@@ -1,0 +1,120 @@
+//! The requests for one gift card: staff issue, correct or remove it, and a buyer pays with it.
+
+use agora_domain::{
+    Kind, Money, OrderCommand, OrderId, Uid,
+    document::{CodedRefusal, DocumentBody, DocumentId, DocumentOperation, DocumentRequest, RefusalCode},
+    ledger::{LedgerAccount, Leg},
+    order::OfferedCard,
+    payments::{GiftCard, GiftCardAction, GiftCardSource},
+    transaction::Outcome,
+};
+use serde_json::json;
+
+use crate::{
+    checkout::{Checkout, Decided, FlowResult, Halt},
+    flows::{
+        approvals,
+        document_grants::{failed, journal_applied, use_document},
+        documents,
+        gift_card_money::{adjust, create},
+        order_steps::{levels_for, move_order},
+        rule_checks::refuse,
+    },
+    read::{ReadView, StoredGiftCard},
+};
+
+pub(super) async fn request(checkout: &Checkout<'_>, request: &DocumentRequest) -> FlowResult<Decided> {
+    let unreadable = |error: serde_json::Error| failed(error.to_string());
+    if let DocumentOperation::Create(body) = &request.operation {
+        return issue(checkout, &GiftCard::parse(body).map_err(unreadable)?).await;
+    }
+
+    let mut decided = documents::request(checkout, request).await?;
+    let Some(id) = request.id else { return Ok(decided) };
+    if request.operation == DocumentOperation::Remove {
+        void(checkout, id, &mut decided).await?;
+    } else if let DocumentOperation::Perform(action) = &request.operation
+        && let GiftCardAction::Adjust { amount_minor, reason } = serde_json::from_str(action).map_err(unreadable)?
+    {
+        let amount = Money::new(amount_minor, stored(checkout, id)?.balance.currency);
+        adjust(checkout, id, amount, reason, &mut decided).await?;
+        take_allowance(checkout, id, amount, &mut decided).await?;
+        decided.legs.push(funding(amount));
+    }
+    Ok(decided)
+}
+
+fn funding(amount: Money) -> Leg {
+    Leg { account: LedgerAccount::GiftCardFunding, amount }
+}
+
+fn stored(checkout: &Checkout<'_>, id: Uid) -> FlowResult<StoredGiftCard> {
+    let missing = || CodedRefusal::not_found(GiftCard::KIND.name, &DocumentId::<GiftCard>::from(id).to_string());
+    ReadView::of(checkout.rows.as_ref())?.gift_card(id)?.ok_or_else(|| refuse(checkout, missing()))
+}
+
+async fn issue(checkout: &Checkout<'_>, card: &GiftCard) -> FlowResult<Decided> {
+    let mut decided = Decided::nothing(Outcome::None, 0);
+    let id = create(checkout, card, &mut decided).await?;
+    // Only an owner can start an import.
+    if card.source != GiftCardSource::Imported {
+        take_allowance(checkout, id, card.amount, &mut decided).await?;
+    }
+
+    decided.legs.push(funding(card.amount));
+    decided.outcome = Outcome::Document(id);
+    Ok(decided)
+}
+
+/// Cards and wallets share the daily allowance of those who give money away alone. Owners may exceed it.
+async fn take_allowance(checkout: &Checkout<'_>, id: Uid, amount: Money, decided: &mut Decided) -> FlowResult<()> {
+    let rules = approvals::rules(checkout)?;
+    let Some(allowance) = rules.credit_use(amount, checkout.now_ms).filter(|_| !rules.is_owner()) else {
+        return Ok(());
+    };
+
+    approvals::take(checkout, id, allowance, decided).await?.map_err(|_| {
+        let detail = format!("{amount} exceeds what you may still give away today: let an owner do it");
+        refuse(
+            checkout,
+            CodedRefusal::new(RefusalCode::LimitExceeded, detail, &json!({"reason": "GIFT_CARD_ALLOWANCE"})),
+        )
+    })
+}
+
+/// Takes the balance of a card that is removed. The transaction holds its document, so no payment can begin.
+async fn void(checkout: &Checkout<'_>, id: Uid, decided: &mut Decided) -> FlowResult<()> {
+    journal_applied(checkout).await?;
+    let StoredGiftCard { card, balance, is_used, .. } = stored(checkout, id)?;
+    if is_used || card.order_id.is_some() {
+        let detail = "the gift card was used, or belongs to an order: disable it instead";
+        return Err(refuse(checkout, CodedRefusal::new(RefusalCode::InUse, detail, &json!({}))));
+    }
+
+    let amount = Money::new(-balance.minor, balance.currency);
+    decided.legs.push(funding(amount));
+    adjust(checkout, id, amount, String::new(), decided).await
+}
+
+pub(super) async fn pay(checkout: &Checkout<'_>, order: OrderId, id: Uid) -> FlowResult<Decided> {
+    let now_ms = checkout.now_ms;
+    let seen = stored(checkout, id)?;
+    let rules = checkout.applied_rules()?;
+    if let Some(obstacle) = ReadView::of(checkout.rows.as_ref())?.gift_card_obstacle(&seen, &rules.checkout, now_ms)? {
+        return Err(refuse(checkout, CodedRefusal::from(obstacle)));
+    }
+
+    let origin = ReadView::of(checkout.rows.as_ref())?.origin_of_card(&seen.card)?;
+    let is_test = origin.is_some_and(|order| order.is_test());
+    let card = OfferedCard { id, last_characters: seen.card.last_characters.clone(), balance: seen.balance, is_test };
+    let levels = levels_for(checkout, order)?;
+    let command = OrderCommand::PayByCard { card, now_ms, levels };
+    let mut decided = move_order(checkout, order, command).await?;
+
+    // The card may have been disabled while the request waited for the order.
+    decided.grants.documents.push(use_document(checkout, GiftCard::KIND.number, id).await?);
+    if stored(checkout, id)?.card != seen.card {
+        return Err(Halt::NotNow(Kind::Document, id.0));
+    }
+    Ok(decided)
+}

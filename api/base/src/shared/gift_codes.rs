@@ -1,0 +1,107 @@
+//! The codes of gift cards. A code travels only in bodies, and no command contains it in the clear.
+
+use agora_actors::{Consistency, ReadView, read::StoredGiftCard};
+use agora_domain::{
+    Uid,
+    order::GiftCardObstacle,
+    payments::{GiftCard, SealedGiftCode},
+    time::Timestamp,
+};
+use ring::rand::{SecureRandom, SystemRandom};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    access::{identity::read, tokens::readable_password},
+    endpoint::Call,
+    request::{body::parse, check::Check, inputs::FreeText},
+    response::{
+        money::MoneyView,
+        problem::{ApiResult, Code, Problem},
+    },
+    state::ApiState,
+    vault::KeyVault,
+};
+
+/// Returns [`GiftCard::code_hash`]. It is keyed, because an imported code may be short enough to try them all.
+pub fn code_hash(api: &ApiState, typed: &str) -> String {
+    Uid::hash_of(&api.tokens.mark(&format!("gift card:{}", GiftCard::normal_code(typed)), 0)).to_string()
+}
+
+/// Returns a code of 80 random bits.
+///
+/// # Errors
+/// 500 if the system has no randomness.
+pub fn new_code(api: &ApiState) -> ApiResult<SealedGiftCode> {
+    let mut bytes = [0; 32];
+    SystemRandom::new().fill(&mut bytes).map_err(|_| Problem::new(Code::Internal, "the system has no randomness"))?;
+    let code = readable_password(&bytes).to_uppercase();
+
+    let mut sealed = Some(code.clone());
+    KeyVault::new(&api.config.keyring).conceal(&mut sealed);
+    Ok(SealedGiftCode { last_characters: GiftCard::ending_of(&code), hash: code_hash(api, &code), sealed })
+}
+
+pub fn revealed_code(api: &ApiState, card: &GiftCard) -> Option<String> {
+    let mut code = card.sealed_code.clone();
+    KeyVault::new(&api.config.keyring).reveal(&mut code);
+    code
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct GiftCardCode {
+    /// The code of the card. Case, spaces and hyphens do not matter.
+    code: FreeText<{ GiftCard::CODE_CHARS_MAX }>,
+}
+
+/// Returns the card whose [`GiftCardCode`] is the body of a request.
+///
+/// # Errors
+/// 404 for an unknown code, and 429 after too many of them.
+pub async fn card_in_body(call: &mut Call) -> ApiResult<(ReadView, StoredGiftCard)> {
+    let GiftCardCode { code } = parse(&call.body().await?)?;
+    let mut check = Check::default();
+    let code = check.read("/code", code);
+    let hash = code_hash(&call.api, &check.done(code)?);
+
+    let view = read(&call.api, Consistency::Linearizable, None).await?;
+    let found = view.document_by_code::<GiftCard>(&hash)?.map_or(Ok(None), |document| view.gift_card(document.id))?;
+    // A program passes on the typing errors of all its buyers.
+    if !call.requester().actor.is_program() {
+        call.api.limits.count_card_guesses(call.principal(), call.network, u64::from(found.is_none()))?;
+    }
+
+    let unknown = || Problem::new(Code::NotFound, "no gift card has this code: check it for typing errors");
+    Ok((view, found.ok_or_else(unknown)?))
+}
+
+/// A gift card as its holder sees it.
+#[derive(Serialize, JsonSchema)]
+pub struct GiftCardBalance {
+    /// The last four characters of the code. Empty for a moment after a sale or a refund.
+    last_characters: String,
+    /// The money that is left.
+    balance: MoneyView,
+    /// The first instant at which it pays nothing; null for never.
+    expires_at: Option<Timestamp>,
+    /// Why it pays nothing; null if it can be used.
+    obstacle: Option<GiftCardObstacle>,
+    /// Only in the cards of an order, for its buyer and for programs with `wallets:write`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub code: Option<String>,
+}
+
+impl GiftCardBalance {
+    /// # Errors
+    /// 500 when the rows cannot be read.
+    pub fn of(api: &ApiState, view: &ReadView, stored: &StoredGiftCard) -> ApiResult<Self> {
+        Ok(Self {
+            last_characters: stored.card.last_characters.clone(),
+            balance: stored.balance.into(),
+            expires_at: stored.card.expires_at,
+            obstacle: view.gift_card_obstacle(stored, &api.shop.rules()?.checkout, api.shop.wall_ms())?,
+            code: None,
+        })
+    }
+}

@@ -1,0 +1,312 @@
+//! Promise: a gift card pays its balance once, only with its code, and is worth what was paid for it.
+
+use agora_api_base::response::{schema::merge, time::Time};
+use futures_util::future::join_all;
+
+use super::{super::mailbox::Mailbox, *};
+
+/// A shop with tea at 10.00 and a gift card at 50.00.
+struct CardShop {
+    bench: Bench,
+    tea: String,
+    card: String,
+    buyer: String,
+}
+
+impl CardShop {
+    async fn open() -> Self {
+        Self::with(Mailbox::config()).await
+    }
+
+    async fn with(config: ApiConfig) -> Self {
+        let bench = Bench::with(config).await;
+        bench.offer_all_methods().await;
+        let variant = json!({"code": "CARD", "price": money(5_000), "gift_card": true});
+        let product = json!({"title": "Gift card", "status": "ACTIVE", "variants": [variant]});
+        let card = text(&bench.write(post("/api/v2/products", product)).await.expect(201)["variants"][0]["sku_id"]);
+        Self { tea: bench.sku("TEA", 1_000, 500).await, buyer: bench.account(100_000).await, card, bench }
+    }
+
+    async fn post(&self, path: &str, body: Value) -> Got {
+        self.bench.write(post(&format!("/api/v2/{path}"), body)).await
+    }
+
+    async fn read(&self, path: &str) -> Value {
+        self.bench.send(get(&format!("/api/v2/{path}"))).await.expect(200)
+    }
+
+    async fn set(&self, method: Method, path: &str, body: Value) {
+        self.bench.write(ask(method, &format!("/api/v2/{path}")).json(&body).header("if-match", "*")).await.expect(200);
+    }
+
+    /// Returns the code.
+    async fn issue(&self, minor: i64) -> String {
+        text(&self.post("gift-cards", json!({"amount": money(minor)})).await.expect(201)["code"])
+    }
+
+    /// Returns the order's number.
+    async fn place(&self, teas: u64, cards: u64) -> String {
+        let mut lines = vec![(self.tea.as_str(), teas), (self.card.as_str(), cards)];
+        lines.retain(|(_, quantity)| *quantity > 0);
+        text(&self.bench.place(&self.buyer, &lines).await.expect(201)["order_no"])
+    }
+
+    async fn redeem(&self, order: &str, code: &str) -> Got {
+        self.post(&format!("orders/{order}/gift-cards"), json!({"code": code})).await
+    }
+
+    async fn pay(&self, order: &str) -> Value {
+        self.post(&format!("orders/{order}/pay"), json!({"provider": "balance"})).await.expect(200)
+    }
+
+    async fn cancel(&self, order: &str) -> Got {
+        self.post(&format!("orders/{order}/cancel"), json!({})).await
+    }
+
+    async fn refund(&self, order: &str, scope: Value) -> Got {
+        self.post("refunds", merge([json!({"order_no": order}), scope])).await
+    }
+
+    async fn codes(&self, order: &str) -> Vec<String> {
+        let has_codes = |page: &Value| page["data"][0]["code"].is_string();
+        let page = self.bench.until(&format!("/api/v2/orders/{order}/gift-cards"), has_codes).await;
+        page["data"].as_array().unwrap().iter().map(|card| text(&card["code"])).collect()
+    }
+
+    async fn balance(&self, code: &str) -> Value {
+        self.bench.send(balance_check(code)).await.expect(200)["balance"]["amount"].take()
+    }
+
+    async fn assert_refused(&self, order: &str, code: &str, reason: &str) {
+        let problem = self.redeem(order, code).await.problem(409, "PAYMENT_METHOD_UNAVAILABLE");
+        assert_eq!(problem["details"]["reason"], reason);
+    }
+
+    async fn open_mail(&self) {
+        let channel = json!({"service": "PREVIEW", "medium": "EMAIL", "name": "Mail", "scenes": ["order.paid"]});
+        self.post("notification-channels", channel).await.expect(201);
+    }
+
+    /// Waits for a number of e-mails with codes, and returns the text of the last.
+    async fn mail(&self, count: usize) -> String {
+        let path = "/api/v2/notifications?status=SENT&scene=gift_card.issued";
+        let page = self.bench.until(path, |page| page["data"].as_array().unwrap().len() == count).await;
+        text(&self.read(&format!("notifications/{}", text(&page["data"][0]["id"]))).await["content"]["text"])
+    }
+}
+
+fn balance_check(code: &str) -> Ask {
+    post("/api/v2/gift-cards/balance", json!({"code": code})).without("authorization")
+}
+
+/// CraftingStore/Suggestions#7 (no part payment), nopSolutions/nopCommerce#1986 and mollie/magento2#873 (a cancellation
+/// kept the money), Automattic/woocommerce-payments#7858 (the provider collected the whole total).
+#[tokio::test(flavor = "multi_thread")]
+async fn a_guest_pays_with_two_cards_and_a_transfer_and_a_cancellation_refills_both() {
+    let shop = CardShop::open().await;
+    let codes = [shop.issue(300).await, shop.issue(450).await];
+    let guest = Shopper::guest(&shop.bench).await;
+    assert_eq!(guest.put(&shop.tea, 2).await["payable_by_gift_cards"], money(2_000));
+    let order = guest.check_out(json!({"email": "ada@example.com", "payment_provider": "gift_card"})).await.expect(201);
+    let number = text(&order["order_no"]);
+
+    for (code, due) in codes.iter().zip([1_700, 1_250]) {
+        let typed = json!({"code": format!(" {}\u{200b}", code.to_lowercase().replace('-', " "))});
+        let request = with(post(&format!("/api/v2/orders/{number}/gift-cards"), typed), &text(&order["order_token"]))
+            .key(&due.to_string());
+        for _ in 0..2 {
+            assert_eq!(shop.bench.write(request.clone()).await.expect(200)["amount_due"], money(due));
+        }
+    }
+    let transfer = shop.post("payments", json!({"order_no": number, "provider": "bank_transfer"})).await.expect(201);
+    assert_eq!(transfer["amount"], money(1_250));
+    let in_an_hour = json!(Time(shop.bench.state.shop.wall_ms() + 3_600_000));
+    assert!(text(&transfer["expires_at"]) > text(&in_an_hour), "{transfer}");
+
+    shop.cancel(&number).await.expect(200);
+    assert_eq!([shop.balance(&codes[0]).await, shop.balance(&codes[1]).await], [300, 450]);
+    assert_eq!(shop.bench.books().await, json!({"gift_cards": -750, "gift_card_funding": 750}));
+}
+
+/// spree/spree#13734, Azuriom/Plugin-Shop#285
+#[tokio::test(flavor = "multi_thread")]
+async fn simultaneous_orders_spend_a_card_exactly_once() {
+    let shop = CardShop::open().await;
+    let code = shop.issue(2_500).await;
+    let orders = join_all((0..12).map(|_| shop.place(1, 0))).await;
+
+    let results = join_all(orders.iter().map(|order| shop.redeem(order, &code))).await;
+    assert_eq!([200, 409].map(|status| results.iter().filter(|got| got.status == status).count()), [3, 9]);
+    let books = json!({"gift_card_funding": 2_500, "sales_revenue": -2_000, "customer_deposits": -500});
+    assert_eq!(shop.bench.books().await, books);
+}
+
+/// medusajs/medusa#15419 (a sold card was taxed), odoo/odoo#119570 (a card changed the tax of what it paid).
+#[tokio::test(flavor = "multi_thread")]
+async fn a_sold_card_has_no_tax_discount_or_revenue_and_buys_no_other_card() {
+    let shop = CardShop::open().await;
+    shop.set(Method::PUT, "config/tax", json!({"classes": [{"code": "standard", "rates": [{"rate_ppm": 200_000}]}]}))
+        .await;
+    shop.set(Method::PUT, "config/trade", json!({"prices_include_tax": false})).await;
+    shop.post("promotions", rules::promotion(json!({"condition": "cart.subtotal_minor == 1000"}))).await.expect(201);
+    let list = shop.post("price-lists", json!({"code": "SALE", "name": "Sale"})).await.expect(201);
+    let prices = json!({"prices": [{"sku_id": shop.card, "price_minor": 4_000}]});
+    shop.set(Method::PUT, &format!("price-lists/{}/prices", text(&list["id"])), prices).await;
+
+    let sale = shop.place(1, 1).await;
+    assert_eq!(shop.read("gift-cards").await["data"], json!([]));
+    assert_eq!(shop.pay(&sale).await["totals"]["grand_total"], money(6_080));
+    assert_eq!(shop.bench.books().await, json!({"gift_cards": -5_000, "sales_revenue": -900, "tax_payable": -180}));
+
+    let code = shop.codes(&sale).await.remove(0);
+    let next = shop.place(1, 1).await;
+    assert_eq!(shop.redeem(&next, &code).await.expect(200)["amount_due"], money(5_000));
+    shop.assert_refused(&next, &code, "BUYS_GIFT_CARDS").await;
+    shop.pay(&next).await;
+    assert_eq!(shop.bench.books().await, json!({"gift_cards": -8_920, "sales_revenue": -1_800, "tax_payable": -360}));
+    shop.bench.place(&shop.buyer, &[(&shop.card, 101)]).await.problem(409, "LIMIT_EXCEEDED");
+}
+
+/// magento/magento2#35715 (a refund of one card removed both), magento/magento2#38953 (a spent card was refunded).
+#[tokio::test(flavor = "multi_thread")]
+async fn a_refund_takes_back_the_unused_card_and_never_pays_for_spent_money() {
+    let shop = CardShop::open().await;
+    let sale = shop.place(1, 2).await;
+    shop.pay(&sale).await;
+    let codes = shop.codes(&sale).await;
+    shop.redeem(&shop.place(2, 0).await, &codes[1]).await.expect(200);
+
+    let one_card = json!({"lines": [{"line_id": 2, "quantity": 1}]});
+    shop.refund(&sale, json!({"amount": money(400)})).await.expect(201);
+    shop.refund(&sale, one_card.clone()).await.expect(201);
+    assert_eq!([shop.balance(&codes[0]).await, shop.balance(&codes[1]).await], [0, 3_000]);
+
+    for refused in [shop.refund(&sale, one_card).await, shop.cancel(&sale).await] {
+        assert_eq!(refused.json()["details"]["spent"], money(2_000));
+    }
+    shop.refund(&sale, json!({"amount": money(3_600)})).await.expect(201);
+    assert_eq!(shop.bench.books().await, json!({"sales_revenue": -2_000}));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_dispute_blocks_a_card_and_costs_only_what_was_spent_until_it_is_won() {
+    let shop = CardShop::open().await;
+    let sale = shop.place(0, 1).await;
+    let payment = shop.post("payments?wait=30s", json!({"order_no": sale, "provider": "mock"})).await.expect(201);
+    let code = shop.codes(&sale).await.remove(0);
+    assert_eq!(shop.read(&format!("orders/{sale}")).await["status"], "SHIPPED");
+    assert_eq!(shop.redeem(&shop.place(2, 0).await, &code).await.expect(200)["test"], true);
+
+    let next = shop.place(1, 0).await;
+    let path = format!("payments/{}/reversals", text(&payment["pay_no"]));
+    for (status, obstacle, balance, lost) in
+        [("OPEN", Some("BLOCKED"), 3_000, None), ("LOST", Some("DISABLED"), 0, Some(2_000)), ("WON", None, 3_000, None)]
+    {
+        let got = shop.post(&path, json!({"provider_ref": "dp", "status": status})).await;
+        assert!(got.status < 300, "{}", got.json());
+        let card = shop.bench.send(balance_check(&code)).await.expect(200);
+        assert_eq!((card["obstacle"].as_str(), &card["balance"]), (obstacle, &money(balance)), "{status}");
+        assert_eq!(shop.bench.books().await["chargebacks"].as_i64(), lost, "{status}");
+    }
+
+    shop.set(Method::PATCH, "config/checkout", json!({"payment_methods": ["balance"]})).await;
+    shop.assert_refused(&next, &code, "TEST").await;
+}
+
+/// medusajs/medusa#6653 (an expired card paid), Setono/SyliusGiftCardPlugin#284 (a refund left the card empty).
+#[tokio::test(flavor = "multi_thread")]
+async fn a_refund_revives_an_expired_card_and_can_put_other_money_on_a_new_one() {
+    let shop = CardShop::open().await;
+    let card = shop.post("gift-cards", json!({"amount": money(1_500)})).await.expect(201);
+    let code = text(&card["code"]);
+    let path = format!("gift-cards/{}", text(&card["id"]));
+    let order = shop.place(2, 0).await;
+    shop.redeem(&order, &code).await.expect(200);
+    shop.pay(&order).await;
+
+    let next = shop.place(1, 0).await;
+    shop.post(&format!("{path}/adjust"), json!({"amount_minor": 100, "reason": "Sorry"})).await.expect(200);
+    shop.set(Method::PATCH, &path, json!({"expires_at": "2020-01-01T00:00:00Z"})).await;
+    shop.assert_refused(&next, &code, "EXPIRED").await;
+
+    shop.refund(&order, json!({"amount": money(2_000), "to": "GIFT_CARD"})).await.expect(201);
+    assert_eq!(shop.balance(&shop.codes(&order).await[0]).await, 500);
+    assert_eq!(shop.redeem(&next, &code).await.expect(200)["status"], "PAID");
+    assert_eq!(
+        column(&shop.read(&path).await["movements"], "amount"),
+        json!([-1_000, 1_500, 100, -1_500, 1_500].map(money))
+    );
+
+    let next = shop.place(1, 0).await;
+    let euros = shop.post("gift-cards", json!({"amount": {"amount": 900, "currency": "EUR"}})).await.expect(201);
+    shop.set(Method::PATCH, &path, json!({"disabled": true})).await;
+    shop.assert_refused(&next, &code, "DISABLED").await;
+    shop.assert_refused(&next, &text(&euros["code"]), "CURRENCY").await;
+}
+
+/// Setono/SyliusGiftCardPlugin#297: codes could be tried without a limit.
+#[tokio::test(flavor = "multi_thread")]
+async fn neither_guesses_nor_ids_nor_the_feed_lead_to_the_money_of_a_card() {
+    let mut config = ApiConfig::default();
+    config.limits.coupon_guesses_per_minute = 1;
+    let shop = CardShop::with(config).await;
+    let request = post("/api/v2/gift-cards", json!({"amount": money(5_000)})).key("once");
+    let card = shop.bench.write(request.clone()).await.expect(201);
+    assert_eq!(shop.bench.write(request).await.expect(201), card);
+    let code = text(&card["code"]);
+
+    for (typed, status) in [(code.as_str(), 200), ("AAAA-BBBB", 404), (code.as_str(), 429)] {
+        assert_eq!(shop.bench.send(balance_check(typed).from("203.0.113.7")).await.status, status);
+    }
+
+    let account = text(&card["id"]).replace("gft_", "acc_");
+    for sku in [&shop.tea, &shop.card] {
+        shop.bench.place(&account, &[(sku, 1)]).await.problem(404, "NOT_FOUND");
+    }
+    shop.post(&format!("wallets/{account}/adjust"), json!({"amount": money(1)})).await.problem(404, "NOT_FOUND");
+    assert_eq!(column(&shop.read("accounts").await["data"], "id"), json!([shop.buyer]));
+    let order = shop.place(1, 0).await;
+    assert_eq!(shop.post("payments", json!({"order_no": order, "provider": "gift_card"})).await.status, 409);
+
+    shop.redeem(&order, &code).await.expect(200);
+    let stored = format!("{:?}", shop.bench.state.shop.read_local().unwrap().feed_between(0, u64::MAX).unwrap());
+    assert!(stored.contains("sealed_code") && !stored.contains(&code) && !stored.contains(&code.replace('-', "")));
+    assert!(!shop.read("changes?after=0&limit=1000").await.to_string().contains("sealed_code"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_buyer_gets_the_code_staff_do_not_and_the_card_outlasts_an_erasure() {
+    let shop = CardShop::open().await;
+    shop.open_mail().await;
+    let guest = Shopper::guest(&shop.bench).await;
+    guest.put(&shop.card, 1).await;
+    let order = guest.check_out(as_guest()).await.expect(201);
+    let path = format!("orders/{}", text(&order["order_no"]));
+    shop.post(&format!("{path}/pay"), json!({"provider": "mock"})).await.expect(200);
+    let code = shop.codes(&text(&order["order_no"])).await.remove(0);
+    assert!(shop.mail(1).await.contains(&code));
+
+    let finance = shop.bench.signed_in_as("FINANCE").await;
+    for (token, seen) in [(text(&order["order_token"]), json!(code)), (finance.clone(), Value::Null)] {
+        let cards = shop.bench.send(with(get(&format!("/api/v2/{path}/gift-cards")), &token)).await.expect(200);
+        assert_eq!(cards["data"][0]["code"], seen);
+    }
+    let found = shop.read(&format!("gift-cards?last_characters={}", &code[15..])).await;
+    let card = format!("gift-cards/{}", text(&found["data"][0]["id"]));
+    shop.post(&format!("{card}/resend"), json!({})).await.expect(200);
+    assert!(shop.mail(2).await.contains(&code));
+
+    shop.set(Method::PATCH, "config/refunds", json!({"wallet_approval_above_minor": 1_000})).await;
+    for status in [201, 409] {
+        let issue = with(post("/api/v2/gift-cards", json!({"amount": money(600)})), &finance);
+        assert_eq!(shop.bench.write(issue).await.status, status);
+    }
+
+    shop.set(Method::PATCH, &card, json!({"note": "For Lovelace"})).await;
+    shop.post(&format!("{card}/adjust"), json!({"amount_minor": 1, "reason": "Lovelace called"})).await.expect(200);
+    shop.post(&format!("{path}/confirm-receipt"), json!({})).await.expect(200);
+    let erasure = shop.post(&format!("customers/{}/erase", text(&order["user_id"])), json!({})).await.expect(202);
+    shop.bench.until(&format!("/api/v2/erasures/{}", text(&erasure["id"])), |one| one["status"] != "RUNNING").await;
+    assert!(!shop.read(&card).await.to_string().contains("Lovelace"));
+    assert_eq!(shop.redeem(&shop.place(1, 0).await, &code).await.expect(200)["status"], "PAID");
+}

@@ -1,0 +1,34 @@
+//! The e-mail with the code of a gift card. It shows nothing of the order, so that the buyer can forward it.
+
+use agora_actors::ReadView;
+use agora_api_base::{
+    kinds::Notification, response::problem::ApiResult, shared::gift_codes::revealed_code, state::ApiState,
+};
+use agora_domain::{document::DocumentId, id::PrefixedId, payments::GiftCard, shop::ShopLanguage, time::Timestamp};
+
+use crate::templates::Variables;
+
+pub fn announcement(view: &ReadView, card: &GiftCard, draft: Notification) -> ApiResult<Option<Notification>> {
+    let order = card.order_id.map_or(Ok(None), |id| view.order(id))?;
+    let customer_id = order.map(|order| order.account);
+    let message = Notification { customer_id, order_id: card.order_id, address: card.email.clone(), ..draft };
+    Ok(card.can_be_sent().then_some(message))
+}
+
+pub fn variables(
+    api: &ApiState,
+    view: &ReadView,
+    message: &Notification,
+    language: ShopLanguage,
+) -> ApiResult<Option<Variables>> {
+    let id = message.about_id.as_deref().and_then(|id| DocumentId::<GiftCard>::parse_prefixed(id).ok());
+    let Some(stored) = id.map_or(Ok(None), |id| view.gift_card(id.uid()))? else { return Ok(None) };
+
+    Ok(revealed_code(api, &stored.card).map(|code| Variables {
+        link: Some(format!("/gift-card?lang={}#{code}", language.code())),
+        code,
+        amount: Some(stored.balance),
+        deadline_ms: stored.card.expires_at.map(Timestamp::ms),
+        ..Variables::default()
+    }))
+}

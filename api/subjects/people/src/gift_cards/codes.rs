@@ -1,0 +1,53 @@
+//! Gives sold gift cards their codes.
+//!
+//! The transaction of a sale or a refund has no keys, so it creates its cards without codes. The leader's job then
+//! adds them.
+
+use std::time::Duration;
+
+use agora_api_base::{
+    documents::{
+        json_text,
+        own_writes::{accepted, write_once},
+    },
+    response::problem::ApiResult,
+    shared::gift_codes::new_code,
+    state::ApiState,
+};
+use agora_domain::{
+    Command,
+    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    payments::{GiftCard, GiftCardAction},
+};
+use tokio::time::Instant;
+
+/// Maximum number of cards that get their codes in one transaction.
+const BATCH_MAX: usize = 50;
+const WRITE_TIMEOUT: Duration = Duration::from_secs(30);
+
+pub fn start(api: &ApiState) {
+    let state = api.clone();
+    api.shop.start_job("gift card codes", move |_| {
+        let api = state.clone();
+        async move { run(&api).await.map_err(|problem| problem.detail.to_string()) }
+    });
+}
+
+async fn run(api: &ApiState) -> ApiResult<()> {
+    let kind = GiftCard::KIND.number;
+    let mut cards = api.shop.watch_kind(kind);
+    loop {
+        let mut requests = Vec::new();
+        for card in api.shop.read_local()?.documents::<GiftCard>(GiftCard::WITHOUT_CODE, None, BATCH_MAX)?.items {
+            let operation = DocumentOperation::Perform(json_text(&GiftCardAction::Activate(new_code(api)?)));
+            requests.push(DocumentRequest { kind, id: Some(card.id), if_version: None, operation });
+        }
+
+        if requests.is_empty() {
+            cards.changed().await;
+        } else {
+            let request = write_once(api, Command::Documents(requests));
+            accepted(api.shop.submit(request, Instant::now() + WRITE_TIMEOUT).await?)?;
+        }
+    }
+}

@@ -1,0 +1,220 @@
+//! `/gift-cards`. A card pays at `/orders/{order_no}/gift-cards`.
+
+use agora_actors::ReadView;
+use agora_api_base::{
+    access::auth::Access,
+    documents::{self, DocumentView, FieldChanges, json_text, path_id},
+    endpoint::{Call, Endpoint, written_document},
+    request::{
+        body::{Nothing, parse},
+        check::Check,
+        headers::Reading,
+        inputs::{FreeText, GivenEmail, GivenTime, Omittable, Ranged},
+    },
+    response::{
+        money::{GivenMoney, MoneyView},
+        page::PageView,
+        problem::{ApiResult, Code, Problem, Success},
+        reply::Reply,
+        schema::about,
+    },
+    shared::gift_codes::{GiftCardBalance, GiftCardCode, card_in_body, new_code, revealed_code},
+};
+use agora_domain::{
+    Command, Document,
+    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
+    money::AMOUNT_MINOR_MAX,
+    order::GiftCardObstacle,
+    payments::{GiftCard, GiftCardAction, GiftCardSource},
+    people::Permission::{CustomersRead, WalletsWrite},
+};
+use http::Method;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use super::movements::{GiftCardMovement, movements};
+
+const ALL: &str = "/api/v2/gift-cards";
+const ONE: &str = "/api/v2/gift-cards/{gift_card_id}";
+
+type GivenNote = FreeText<{ GiftCard::NOTE_CHARS_MAX }>;
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::get(ALL, Access::Shop, "listGiftCards", list)
+            .needs(CustomersRead)
+            .about("Lists gift cards with their balances, newest first.")
+            .reads(&["last_characters", "order_no", "limit", "cursor"])
+            .describes(parameter)
+            .returns::<PageView<GiftCardDetails>>(),
+        Endpoint::write(Method::POST, ALL, "issueGiftCard", issue)
+            .needs(WalletsWrite)
+            .about("Issues a gift card. Only this response has its code.")
+            .body::<NewGiftCard>()
+            .creates::<IssuedGiftCard>(),
+        Endpoint::sign_in("/api/v2/gift-cards/balance", "checkGiftCard", balance)
+            .about("Returns the balance of a gift card to anybody who has its code.")
+            .body::<GiftCardCode>()
+            .may_fail_with(&[Code::NotFound])
+            .returns::<GiftCardBalance>(),
+        Endpoint::get(ONE, Access::Shop, "getGiftCard", read)
+            .needs(CustomersRead)
+            .about("Returns a gift card with its balance and its movements.")
+            .returns::<GiftCardDetails>(),
+        documents::patch::<GiftCard, _>(ONE, "changeGiftCard", GiftCardPatch::into_changes)
+            .needs(WalletsWrite)
+            .about("Disables or enables a gift card, or changes its expiry or its note."),
+        documents::perform::<GiftCard, _>("/api/v2/gift-cards/{gift_card_id}/adjust", "adjustGiftCard", adjustment)
+            .needs(WalletsWrite)
+            .about("Adds an amount to a gift card, or takes it off if it is negative."),
+        documents::perform::<GiftCard, _>("/api/v2/gift-cards/{gift_card_id}/resend", "resendGiftCard", resending)
+            .needs(WalletsWrite)
+            .about("Sends the code of a gift card to its buyer or its recipient again."),
+    ]
+}
+
+fn parameter(name: &str) -> Option<Value> {
+    let text = match name {
+        "last_characters" => "Selects by the last four characters of the code.",
+        "order_no" => "Selects the cards that this order has sold, or was refunded to.",
+        _ => return None,
+    };
+    Some(about(json!({"type": "string"}), text))
+}
+
+/// A gift card with its present balance.
+#[derive(Serialize, JsonSchema)]
+struct GiftCardDetails {
+    #[serde(flatten)]
+    card: DocumentView<GiftCard>,
+    /// The money that is left.
+    balance: MoneyView,
+    /// Why it pays nothing; null if it can be used.
+    obstacle: Option<GiftCardObstacle>,
+    /// The latest changes of the balance, newest first. Not in lists.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    movements: Option<Vec<GiftCardMovement>>,
+}
+
+fn details(call: &Call, view: &ReadView, document: &Document) -> ApiResult<GiftCardDetails> {
+    let shop = &call.api.shop;
+    let stored = view.gift_card(document.id)?.ok_or_else(|| Problem::storage("a gift card has no account"))?;
+    Ok(GiftCardDetails {
+        obstacle: view.gift_card_obstacle(&stored, &shop.rules()?.checkout, shop.wall_ms())?,
+        balance: stored.balance.into(),
+        card: DocumentView::with(stored.card, document, document.index),
+        movements: None,
+    })
+}
+
+async fn list(call: Call) -> ApiResult<Reply> {
+    let ending = call.query()?.given("last_characters").map(|typed| GiftCard::ending_in(&GiftCard::ending_of(typed)));
+    let key = call.order_in_query()?.map(GiftCard::of_order).or(ending).unwrap_or(ListKey::ALL);
+    documents::sorted_page::<GiftCard, _>(&call, key, true, |view, document| {
+        ending.is_none_or(|key| document.keys.contains(&key)).then(|| details(&call, view, document)).transpose()
+    })
+    .await
+}
+
+async fn read(call: Call) -> ApiResult<Reply> {
+    let id = path_id::<GiftCard>(&call)?;
+    let view = call.view(Reading::One).await?;
+    let document = documents::find(&view, id)?;
+
+    let body = GiftCardDetails { movements: Some(movements(&view, document.id)?), ..details(&call, &view, &document)? };
+    Ok(Reply::json(Success::Ok, &body).version(document.version).read(view.index(), view.staleness()))
+}
+
+async fn balance(mut call: Call) -> ApiResult<Reply> {
+    let (view, stored) = card_in_body(&mut call).await?;
+    Ok(Reply::json(Success::Ok, &GiftCardBalance::of(&call.api, &view, &stored)?))
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct NewGiftCard {
+    amount: GivenMoney<1>,
+    expires_at: Option<GivenTime>,
+    email: Option<GivenEmail>,
+    note: Option<GivenNote>,
+}
+
+/// A new gift card with its code.
+#[derive(Serialize, JsonSchema)]
+struct IssuedGiftCard {
+    #[serde(flatten)]
+    card: DocumentView<GiftCard>,
+    /// Anybody who has it can spend the card.
+    code: String,
+}
+
+fn creation(card: &GiftCard) -> Command {
+    let operation = DocumentOperation::Create(json_text(card));
+    Command::Document(DocumentRequest { kind: GiftCard::KIND.number, id: None, if_version: None, operation })
+}
+
+async fn issue(mut call: Call) -> ApiResult<Reply> {
+    let given: NewGiftCard = parse(&call.body().await?)?;
+    let mut check = Check::default();
+    let expires_at = check.value("/expires_at", given.expires_at);
+    let email = check.value("/email", given.email);
+    let note = check.value("/note", given.note).unwrap_or_default();
+    let amount = check.read("/amount", given.amount);
+    let card = GiftCard { expires_at, email, note, ..GiftCard::new(GiftCardSource::Issued, check.done(amount)?) };
+
+    // A retry draws another code, and gets the stored card with the first one.
+    let key = call.key(&creation(&card))?;
+    let card = card.with_code(new_code(&call.api)?);
+    let written = call.write_under(key, creation(&card)).await?;
+
+    let document = written_document(&written)?;
+    let card: GiftCard = document.read()?;
+    let code = revealed_code(&call.api, &card).ok_or_else(|| Problem::storage("no key opens the code"))?;
+    let body = IssuedGiftCard { card: DocumentView::with(card, document, written.index), code };
+    let reply = Reply::json(Success::Created, &body).at(format!("{ALL}/{}", DocumentId::<GiftCard>::from(document.id)));
+    Ok(reply.version(document.version).written(written.index, written.replayed))
+}
+
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+#[schemars(extend("minProperties" = 1))]
+struct GiftCardPatch {
+    disabled: Omittable<bool>,
+    expires_at: Omittable<Option<GivenTime>>,
+    note: Omittable<GivenNote>,
+}
+
+impl GiftCardPatch {
+    fn into_changes(self) -> ApiResult<FieldChanges> {
+        let mut check = Check::default();
+        let mut changes = FieldChanges::default();
+        changes.set("disabled", self.disabled.0);
+        changes.read(&mut check, "expires_at", self.expires_at);
+        changes.read(&mut check, "note", self.note);
+        changes.done(check)
+    }
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct GiftCardAdjustment {
+    /// In minor units of the card's currency. Must not be zero.
+    amount_minor: Ranged<i64, { -AMOUNT_MINOR_MAX }, AMOUNT_MINOR_MAX>,
+    /// Shown among the card's movements.
+    reason: Option<GivenNote>,
+}
+
+fn adjustment(given: GiftCardAdjustment) -> ApiResult<GiftCardAction> {
+    let mut check = Check::default();
+    let reason = check.value("/reason", given.reason).unwrap_or_default();
+    let minor = check.read("/amount_minor", given.amount_minor);
+    if minor == Some(0) {
+        check.wrong(format_args!("/amount_minor"), "INVALID", format_args!("must not be zero"));
+    }
+    Ok(GiftCardAction::Adjust { amount_minor: check.done(minor)?, reason })
+}
+
+fn resending(Nothing {}: Nothing) -> ApiResult<GiftCardAction> {
+    Ok(GiftCardAction::Resend)
+}
