@@ -85,6 +85,7 @@ const builtInMethods = () => ({
   unionpay: { name: t('UnionPay'), icon: 'credit-card', help: t('Buyers pay by bank card on UnionPay’s page. Only in CNY.') },
   paypal: { name: 'PayPal', icon: 'wallet', help: t('Buyers pay on PayPal’s page.') },
   balance: { name: t('Wallet'), icon: 'wallet', help: t('Paid from the customer’s balance in your shop.') },
+  gift_card: { name: t('Gift card'), icon: 'gift', help: '' },
   bank_transfer: {
     name: t('Bank transfer'),
     icon: 'landmark',

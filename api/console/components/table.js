@@ -31,9 +31,10 @@ import { useSteadyRows } from './steady.js';
 /**
  * @param {{ id: string, path: string, columns: Column[], filters?: Filter[], views?: View[], search?: string, link?: (row: any) => string | undefined, fixed?: object,
  *   sort?: string, rowKey?: string | ((row: any) => string), actions?: (rows: any[], clear: () => void, all?: number) => any, empty?: any, limit?: number, label: string, count?: boolean,
- *   tools?: any, noMatch?: any, searchAs?: string, onOpen?: (row: any) => void, offersAll?: boolean }} props
+ *   tools?: any, noMatch?: any, searchAs?: string, searchText?: (typed: string) => string, onOpen?: (row: any) => void, offersAll?: boolean }} props
  *   `fixed`: parameters that are not part of the URL. `count`: asks for the number of all rows.
  *   `searchAs`: the parameter of the API that takes the text of the search. `onOpen`: opens a row that has no `link`.
+ *   `searchText`: the part of the typed text that may appear in a URL.
  *   `noMatch`: replaces the advice for filters that no row matches. `offersAll`: all matching rows can be selected, and
  *   `actions` then gets their number.
  */
@@ -45,6 +46,7 @@ export function DataTable({
   views = [],
   search,
   searchAs = 'q',
+  searchText,
   link,
   onOpen,
   fixed = {},
@@ -197,7 +199,7 @@ export function DataTable({
           </button>
         ` : html`
           ${!search && !filters.length && html`<h2>${label}</h2>`}
-          ${search && html`<${SearchField} placeholder=${search} />`}
+          ${search && html`<${SearchField} placeholder=${search} textOf=${searchText} />`}
           <div class="chips">
             ${filters.map(filter => html`
               <${FilterChip} key=${filter.id} filter=${filter} />
@@ -357,8 +359,8 @@ function Head({ column, sort = '' }) {
   `;
 }
 
-/** @param {{ placeholder: string }} props */
-export function SearchField({ placeholder }) {
+/** @param {{ placeholder: string, textOf?: (typed: string) => string }} props */
+export function SearchField({ placeholder, textOf = typed => typed }) {
   const [text, setText] = useState(route.value.query.q ?? '');
   const timer = useRef(0);
   useEffect(() => setText(route.value.query.q ?? ''), [route.value.query.q]);
@@ -366,7 +368,7 @@ export function SearchField({ placeholder }) {
   const change = value => {
     setText(value);
     clearTimeout(timer.current);
-    timer.current = setTimeout(() => setQuery({ q: value, cursor: undefined, from: undefined }), 180);
+    timer.current = setTimeout(() => setQuery({ q: textOf(value), cursor: undefined, from: undefined }), 180);
   };
   return html`
     <div class="joined search">

@@ -119,6 +119,11 @@ export function rejection({ code, detail, details = {} }) {
   if (detail?.startsWith('none of the orders waits for a parcel'))
     return t('Nothing can be shipped now. The items have been shipped, or wait for a refund or an after-sales decision.');
   if (detail?.startsWith('the buyer has no e-mail address')) return t('The customer has no e-mail address, or is blocked');
+  if (details.reason === 'GIFT_CARD_ALLOWANCE') return t('This exceeds what you can give away in one day. Ask an owner.');
+  if (details.reason === 'GIFT_CARD_SPENT')
+    return t('{amount} of the gift card has been spent. Refund only the rest, as an amount.', { amount: money(details.spent) });
+  if (details.provider === 'gift_card')
+    return t('The gift card can’t be used for this order. Check its status and its currency.');
   if (code === 'CHECKOUT_RULE') return details.message;
   if (code === 'PURCHASE_CAP_EXCEEDED') return t('This customer may buy only {n} more', { n: details.available });
   if (code === 'PRESALE_QUOTA_EXCEEDED') return t('The presale has only {n} left', { n: details.available });

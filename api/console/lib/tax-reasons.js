@@ -17,6 +17,7 @@ export const taxReasons = () => ({
   EXEMPT_CUSTOMER: t('Exempt customer'),
   SMALL_BUSINESS: t('Small business'),
   NOT_REGISTERED: t('Not registered there'),
+  GIFT_CARD: t('Gift card'),
   NO_RATE: t('No rate for this place'),
 });
 

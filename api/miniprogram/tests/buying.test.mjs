@@ -401,3 +401,25 @@ test('a buyer pays from the wallet, on delivery, and by transfer', async t => {
     await phone.see(result);
   }
 });
+
+test('a gift card pays a part, and the platform the rest', async t => {
+  const { code } = await api('POST', '/gift-cards', { amount: cny(500) });
+  const phone = await customer(t);
+  await choose(phone, cup);
+  await phone.tap('使用礼品卡');
+  await phone.fill('卡密', code);
+  await phone.tap('查询');
+  await phone.tap('抵扣');
+  await phone.see('移除');
+  await phone.look('gift-card');
+  await phone.tap('提交订单');
+  await phone.see('支付成功');
+
+  const [{ order_no }] = (await phone.api('GET', '/me/orders')).data;
+  const { receipts } = await api('GET', `/orders/${order_no}`);
+  assert.deepEqual(
+    receipts.map(one => one.provider),
+    ['gift_card', 'wechat'],
+  );
+  assert.deepEqual(receipts[0].amount, cny(500));
+});

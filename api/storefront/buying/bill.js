@@ -96,7 +96,7 @@ function includedTaxLabel({ lines, shipping }) {
 export function Totals({ bill, needsShipping, isEstimate }) {
   const { totals, shipping } = bill;
   /** @type {Record<string, any[]>} */
-  const { lines, promotions = [], payments = [] } = bill;
+  const { lines, promotions = [], payments = [], receipts = [] } = bill;
   const minor = (/** @type {number} */ amount) => money({ ...totals.grand_total, amount });
   const discount = promotions.reduce((sum, one) => sum + one.amount.amount, 0);
   const belowList = lines.reduce(
@@ -127,6 +127,7 @@ export function Totals({ bill, needsShipping, isEstimate }) {
         row(t('No longer charged'), minor(-bill.reduced.amount), 'good'),
         row(t('New total'), minor(totals.grand_total.amount - bill.reduced.amount), 'total'),
       ]}
+      ${receipts.filter(one => one.provider === 'gift_card').map(one => row(t('Paid by gift card'), money(one.amount), 'good'))}
       ${deposit && row(t('Deposit'), money(deposit.amount), 'strong')}
       ${balance &&
         row(

@@ -17,6 +17,7 @@ import { Choices } from './choices.js';
 import { GuaranteeNotice, useReturnExceptions } from './consumer-notices.js';
 import { useOrderFields } from './entered-fields.js';
 import { useForm } from './form.js';
+import { useGiftCards } from './gift-cards.js';
 import { InvitedBy } from './invitation.js';
 import { LeftOver } from './left-over.js';
 import { useConsent } from './legal.js';
@@ -227,8 +228,9 @@ function Checkout({
   const checksVatIds = sellsAcrossEu || (!!shopRules.collects_in_britain && home !== 'GB' && address.country === 'GB');
   const offered = checksVatIds ? `invoice ${billing}` : billing;
   const billed = offered && billingForm.values.is_wanted ? billingIn(billingForm.values) : undefined;
-  const { payments, refused } = paymentChoice(cart.value);
-  const isFree = quote?.totals.grand_total.amount === 0;
+  const cards = useGiftCards(cart.value);
+  const { payments, refused } = paymentChoice({ ...cart.value, quote: quote && { ...quote, amount_due: cards.rest } });
+  const isFree = cards.rest?.amount === 0;
   const payment = payments.find(({ id }) => id === values.provider) ?? payments.find(one => !one.isShort) ?? payments[0];
   const obstacle = warnings().find(one => isObstacle(one) || one.reason === 'COUNTRY');
   const unavailable = isFree ? [] : refused;
@@ -262,7 +264,7 @@ function Checkout({
       address: hasPlace ? destination : undefined,
       billing: billed,
       email: customer.value ? undefined : values.email,
-      payment_provider: isFree ? undefined : payment.id,
+      payment_provider: cards.provider(isFree ? undefined : payment.id),
       note: values.note?.trim() || undefined,
       expected_total: quote.totals.grand_total,
       accepted_terms: consent.revision,
@@ -270,6 +272,7 @@ function Checkout({
     const no = await checkOutInQueues(details, setAdmittedAt)
       .catch(entered.reject)
       .catch(problem => reopen(form, address, problem));
+    await cards.pay(no, payment?.id);
     // A full address book must not hide the order.
     if (hasAddress && customer.value && !chosen && savesAddress) await send('POST', '/me/addresses', { address }).catch(() => {});
     await showOrder(no);
@@ -365,6 +368,7 @@ function Checkout({
       <aside aria-label=${t('Order summary')} aria-busy=${pricing.isBusy}>
         ${quote && html`<${Items} bill=${announced(quote)} faultOf=${lineFault} />`}
         <${Summary} />
+        ${cards.view}
         ${obstacle ? html`
           <${Notice} tone="bad" text=${obstacleText(obstacle, cart.value.lines)}>
             ${isObstacle(obstacle) && html`<${Remedy} obstacle=${obstacle} isBusy=${pricing.isBusy} onRemove=${remove} />`}

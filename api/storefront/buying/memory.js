@@ -18,6 +18,8 @@ export const memory = {
   guestCart: slot(localStorage, 'cart'),
   /** The guest's cart as any tab last received it, and until when it is used. It has no address of any kind. */
   seenCart: slot(localStorage, 'seen-cart'),
+  /** The number of an order whose gift cards have paid less than the checkout showed. */
+  shortCards: slot(sessionStorage, 'short-cards'),
   guestOrders: slot(localStorage, 'orders'),
   /** The number of the latest order, its customer's id, and the time until which an empty cart links to it. */
   latestOrder: slot(localStorage, 'latest-order'),

@@ -13,6 +13,7 @@ import { Items, Totals } from './bill.js';
 import { Invoices } from './billing.js';
 import { CaseRequest } from './case-request.js';
 import { CasePanel } from './case.js';
+import { OrderCards } from './gift-cards.js';
 import { Entries } from './line-name.js';
 import { load, mayOpen, path, paysOnly, stepTo, token, useLiveOrder } from './live-order.js';
 import { hasNoDelivery, isHeldUp, statusOf } from './order-status.js';
@@ -69,8 +70,8 @@ function refundText({ refund_due, payment_status, payment_provider, history }) {
   return isLikeTransfer(payment_provider) && history.at(-1).cause === 'EXPIRED' ? lateTransferText() : t('Nothing was charged.');
 }
 
-/** @param {{ first: any, bank: string, transfers?: string, cash?: string, methods: string, regions: string, country: string, destinations: string, billing?: string }} props */
-function Order({ first, bank, transfers, cash, methods, regions, country, destinations, billing }) {
+/** @param {{ first: any, bank: string, transfers?: string, cash?: string, giftCards?: string, methods: string, regions: string, country: string, destinations: string, billing?: string }} props */
+function Order({ first, bank, transfers, cash, giftCards, methods, regions, country, destinations, billing }) {
   const { order, reload, reloadAll, catchUp, isLive } = useLiveOrder(first);
   useLayoutEffect(() => reportPurchase(order), [order]);
   const { isBusy, problem, on } = useAction();
@@ -95,7 +96,9 @@ function Order({ first, bank, transfers, cash, methods, regions, country, destin
   });
   const isCancelled = ['CANCELLED', 'REFUNDING', 'REFUNDED'].includes(order.status);
   const isFinal = ['CANCELLED', 'CLOSED', 'REFUNDED'].includes(order.status);
-  const provider = order.receipts?.at(-1)?.provider ?? (!stepTo(order, 'PAYING') && order.payment_provider);
+  const provider =
+    order.receipts?.findLast((/** @type {any} */ one) => one.provider !== 'gift_card')?.provider ??
+    (!stepTo(order, 'PAYING') && order.payment_provider);
   const losesDeposit =
     order.deposit_kept_on_cancel || (order.payment_status === 'PARTIALLY_PAID' && order.deposit_refundable === false);
   const question = losesDeposit ? t('Cancel this order? You will lose your deposit.') : t('Cancel this order?');
@@ -196,9 +199,10 @@ function Order({ first, bank, transfers, cash, methods, regions, country, destin
         !order.refunds.length && html`<${Notice} text=${refundText(order)} />`
       ) : html`
         <${Stages} order=${order} />
-        <${Due} ...${{ order, token, bank, transfers, cash, methods }} onChange=${reload} onAttemptEnd=${catchUp} />
+        <${Due} ...${{ order, token, bank, transfers, cash, giftCards, methods }} onChange=${reload} onAttemptEnd=${catchUp} />
       `}
       <div class="stack panels">
+        ${order.has_gift_cards && !paysOnly() && html`<${OrderCards} order=${order} token=${token} />`}
         ${order.cases.map((/** @type {any} */ one, /** @type {number} */ at) => html`
           <${CasePanel} key=${one.id} one=${one} number=${order.cases.length - at} token=${token} onChange=${reload} />
         `)}

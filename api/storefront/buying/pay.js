@@ -8,6 +8,7 @@ import { customer, send } from './api.js';
 import { hasExpired, isOpen, useAttempt, useExpiry } from './attempt.js';
 import { Choices } from './choices.js';
 import { CopyButton } from './copy-button.js';
+import { PayByCard } from './gift-cards.js';
 import { HuabeiChoice } from './huabei.js';
 import { ibanIn, splitAtIbans } from './iban.js';
 import { hasNoDelivery } from './order-status.js';
@@ -38,8 +39,8 @@ const COUNTDOWN_MS_MAX = 3_600_000;
  *   `methods`: those that pay at once, separated by blanks.
  */
 
-/** @param {Props & { bank: string, transfers?: string, cash?: string }} props The last two are present if the shop offers them. */
-export function Due({ bank, transfers, cash, ...props }) {
+/** @param {Props & { bank: string, transfers?: string, cash?: string, giftCards?: string }} props The last three are present if offered. */
+export function Due({ bank, transfers, cash, giftCards, ...props }) {
   const { order } = props;
   const { status, deadlines = {}, payment_provider: provider, amount_due: due = order.totals.grand_total } = order;
   const amount = money(due);
@@ -75,13 +76,14 @@ export function Due({ bank, transfers, cash, ...props }) {
   // A replacement has had no checkout in which the buyer could choose a transfer.
   const mayTransfer = !!order.replaces && transfers !== undefined;
   const reference = order.short_no ?? order.order_no;
-  // Nor has a manual order. Its buyer chooses among all methods here.
+  // Nor has a manual order. Its buyer chooses among all methods here, as after a gift card.
+  const takesCards = giftCards !== undefined;
+  const choosesHere = isFirst && (order.manual || (takesCards && !provider && !order.replaces));
   /** @type {(string | false)[]} */
-  const later =
-    order.manual && isFirst
-      ? [transfers !== undefined && 'bank_transfer', cash !== undefined && !kind && 'cash_on_delivery']
-      : [];
-  if ((order.manual && isFirst) || order.replaces) later.push(...manualMethods());
+  const later = choosesHere
+    ? [transfers !== undefined && 'bank_transfer', cash !== undefined && !kind && 'cash_on_delivery']
+    : [];
+  if (choosesHere || order.replaces) later.push(...manualMethods());
   const methods = [props.methods, ...later].filter(Boolean).join(' ');
   const own = isLikeTransfer(provider) ? ownMethod(provider) : {};
   const details = order.payment_instructions ?? own.instructions ?? bank ?? '';
@@ -121,9 +123,10 @@ export function Due({ bank, transfers, cash, ...props }) {
       ` : isLikeTransfer(provider) || (mayTransfer && !offeredBy({ methods, order }).length) ? (
         transfer
       ) : html`
-        <${PayNow} key=${kind} kind=${kind} due=${due} ...${props} methods=${methods} />
+        <${PayNow} key=${`${kind} ${order.receipts?.length}`} kind=${kind} due=${due} ...${props} methods=${methods} />
         ${mayTransfer && html`<div class="stack ways">${transfer}</div>`}
       `}
+      ${takesCards && due.amount > 0 && html`<${PayByCard} ...${props} />`}
     </section>
   `;
 }

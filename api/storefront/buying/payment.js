@@ -43,7 +43,7 @@ export function paymentChoice({ quote, payment_methods, unavailable_payment_meth
 /** Describes a method, and whether the wallet is short of the first payment. @param {string} id @param {any} bill */
 export function paymentMethod(id, bill, isShipped = true) {
   const deposit = bill?.payments?.[0]?.amount;
-  const due = deposit ?? bill?.totals.grand_total;
+  const due = deposit ?? bill?.amount_due ?? bill?.totals.grand_total;
   const balance = walletBalance(due?.currency);
   const { label = id, instructions = '' } = ownMethod(id);
   const [icon, title, note] = {
@@ -61,6 +61,7 @@ export function paymentMethod(id, bill, isShipped = true) {
     stripe: ['credit-card', t('Card'), t('on a secure page of Stripe')],
     unionpay: ['credit-card', t('UnionPay'), t('continue to UnionPay')],
     paypal: ['wallet', 'PayPal', t('continue to PayPal')],
+    gift_card: ['gift', t('Gift card'), ''],
     mock: ['credit-card', t('Demo payment'), t('nothing is charged')],
   }[id] ?? [isLikeTransfer(id) ? 'banknote' : 'credit-card', label, instructions.split('\n')[0]];
   return {

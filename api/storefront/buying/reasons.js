@@ -26,6 +26,7 @@ export function explain({ code, status, details, message, isTemporary }) {
     case 'INSUFFICIENT_BALANCE':
       return t('There is not enough money in your wallet.');
     case 'PAYMENT_METHOD_UNAVAILABLE':
+      if (details.provider === 'gift_card') return cardObstacle(details.reason);
       return `${methodReason(details) ?? t('This payment method is not available.')} ${
         details.payment_methods?.length === 0 ? t('Please contact the shop.') : t('Please choose another payment method.')
       }`;
@@ -53,6 +54,7 @@ export function explain({ code, status, details, message, isTemporary }) {
     case 'AFTERSALE_OPEN':
       return t('Some of these items are already refunded or in another request.');
     case 'NOT_RETURNABLE':
+      if (details.spent) return t('A gift card from this order has been used. Please contact the shop.');
       return t('These items can’t be returned on their own. Please contact the shop.');
     case 'AGENT_STOCK_SHORTAGE':
       return t('Your own stock has too few of these items.');
@@ -117,6 +119,17 @@ export function methodReason({ reason, max, minimum, sku_id, quantity_max, messa
       return t('Not available in a flash sale.');
   }
 }
+
+/** @param {string} reason */
+export const cardObstacle = reason =>
+  ({
+    EMPTY: t('This gift card has no balance left.'),
+    EXPIRED: t('This gift card has expired.'),
+    CURRENCY: t('This gift card is in another currency.'),
+    BUYS_GIFT_CARDS: t('A gift card can’t pay for other gift cards.'),
+    PRESALE: t('In a presale, a gift card must cover the whole payment.'),
+    TEST: t('This gift card comes from a test order.'),
+  })[reason] ?? t('This gift card can’t be used at the moment. Please contact the shop.');
 
 /** Explains why an attempt to pay has failed. @param {import('../../console/types').PaymentAttempt['failure_code']} code */
 export function failureText(code) {

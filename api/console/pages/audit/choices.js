@@ -4,6 +4,7 @@ import { caseKinds } from '../../lib/fulfilment.js';
 import { shopLanguages, t } from '../../lib/i18n.js';
 import { alertTypes, figureNames } from '../../lib/stock-control.js';
 import { paymentMethods } from '../../components/choices.js';
+import { cardSources } from '../../components/gift-cards.js';
 import { trackingServices } from '../../components/tracking-services.js';
 import { payoutChannels } from '../agents/money-words.js';
 import { selfPurchases } from '../agents/names.js';
@@ -118,6 +119,7 @@ const CHOICES = {
   self_purchase: selfPurchases,
   service: () => ({ ...providers(), ...column(messageServices(), 'name') }),
   source: () => ({
+    ...cardSources(),
     DOWNLOAD: t('Downloaded statement'),
     UPLOAD: t('Uploaded statement'),
     QUERY: t('Live queries'),
@@ -146,7 +148,7 @@ const CHOICES = {
     SEQUENTIAL: t('The amount after all earlier discounts'),
     PARALLEL: t('The amount before order discounts'),
   }),
-  to: () => ({ ORIGINAL: t('The original payment'), WALLET: t('The customer’s wallet') }),
+  to: () => ({ ORIGINAL: t('The original payment'), WALLET: t('The customer’s wallet'), GIFT_CARD: t('A new gift card') }),
   type: () => ({ ...column(types(), 'name'), ...caseTypes(), ...column(alertTypes(), 0) }),
 };
 

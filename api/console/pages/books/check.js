@@ -96,6 +96,8 @@ const ruleName = ({ rule, subject }) =>
     DEPOSITS: t('Deposits against orders'),
     REFUNDS_OWED: t('Money owed against open refunds'),
     WALLET_BALANCE: t('Ledger against a wallet'),
+    GIFT_CARD_BALANCE: t('Ledger against a gift card'),
+    GIFT_CARD_SALE: t('Sold gift cards against their order'),
     AGENT_LEDGER: t('Ledger against an agent’s money'),
     INVOICE_TOTAL: t('Invoices and credit notes against the sale'),
     INVOICE_TAX: t('Invoiced tax against the ledger'),

@@ -360,6 +360,11 @@ export const names = () =>
     'people.session.revoked': t('Signed out'),
     'people.session.deleted': t('Sign-in expired'),
     'marketing.coupon.released': t('Coupon given back'),
+    ...edits('wallet.gift_card', t('Gift card')),
+    'wallet.gift_card.activated': t('Gift card activated'),
+    'wallet.gift_card.adjusted': t('Balance corrected'),
+    'wallet.gift_card.resent': t('Gift card sent again'),
+    'wallet.balance.opened': t('{what} created', { what: t('Balance') }),
     'wallet.credit.requested': t('Wallet credit requested'),
     'wallet.credit.approved': t('Wallet credit approved'),
     'wallet.credit.rejected': t('Wallet credit rejected'),
@@ -497,5 +502,6 @@ const ownPage = ({ aggregate, aggregate_id: id }) =>
     notification: href(`/notifications/${id}`),
     notification_channel: href('/notifications/channels'),
     notification_template: href('/notifications/templates'),
+    gift_card: href(`/gift-cards/${id}`),
     wallet_credit: href('/refunds/credits'),
   })[aggregate];

@@ -27,6 +27,8 @@ export function accountName(account) {
     refunds_payable: t('Refunds for staff to pay'),
     sales_revenue: t('Sales revenue'),
     shipping_income: t('Shipping income'),
+    gift_cards: t('Gift cards'),
+    gift_card_funding: t('Issued and imported gift cards'),
     tax_payable: t('Tax payable'),
     wallet_funding: t('Wallet funding'),
     withdrawal_fee: t('Fees of withdrawals'),

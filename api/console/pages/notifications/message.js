@@ -32,7 +32,14 @@ export default function MessagePage({ id }) {
       one.medium === medium &&
       one.status === 'ACTIVE' &&
       !one.paused &&
-      (['revocation.received', 'order.vat_kept', 'revocation.declined', 'order.link', 'order.payment_link'].includes(scene) ||
+      ([
+        'revocation.received',
+        'order.vat_kept',
+        'revocation.declined',
+        'order.link',
+        'order.payment_link',
+        'gift_card.issued',
+      ].includes(scene) ||
         one.scenes.includes(scene)),
   );
   const mayResend = may('notifications:write') && status !== 'PENDING' && isCarried;

@@ -19,6 +19,7 @@ export const scenesByAudience = () => ({
     'invoice.issued': [t('Invoice by e-mail'), t('An invoice or a credit note is issued. It is attached.')],
     'aftersale.updated': [t('After-sales update'), t('A request is made, decided or closed.')],
     'automation.buyer': [t('Message from an automation'), t('An automation writes to the buyer.')],
+    'gift_card.issued': [t('Gift card code'), t('A gift card is paid for, or you issue one.')],
     'stock.back': [t('Back-in-stock notice'), t('A product that the buyer waits for is available again.')],
     'commission.credited': [t('Commission credited'), t('Commissions reach an agent’s balance. At most once an hour.')],
     'balance.corrected': [t('Balance corrected'), t('You correct an agent’s balance, or a refund leaves the agent in debt.')],

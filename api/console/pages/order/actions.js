@@ -137,6 +137,14 @@ function payments(order, methods = []) {
       initial: { ...expected, provider: 'balance' },
     },
     {
+      path: 'gift-cards',
+      when: isUnpaid(order) || order.status === 'AWAITING_BALANCE',
+      icon: 'gift',
+      label: t('Use a gift card'),
+      required: ['code'],
+      form: field => html`<${Text} autofocus autocomplete="off" ...${field('code', t('Gift card code'))} />`,
+    },
+    {
       path: 'payment-link',
       // The page of a manual order shows it at the top.
       when: hasPayLink(order) && !order.manual,

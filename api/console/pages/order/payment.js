@@ -3,6 +3,7 @@
 import { t } from '../../lib/i18n.js';
 import { isUnpaid } from '../../lib/orders.js';
 import { paymentStatuses } from '../../lib/payments.js';
+import { href } from '../../lib/router.js';
 import { may } from '../../lib/session.js';
 import { html } from '../../lib/ui.js';
 import { ownReceiptAdvice, useIsOwnReceipt } from '../../components/approval.js';
@@ -70,6 +71,11 @@ export function Payment({ order }) {
         </p>
       `}
       ${refunds.map(refundRow)}
+      ${order.has_gift_cards && may('customers:read') && html`
+        <p class="card-part small">
+          <a href=${href('/gift-cards', { order_no: order.order_no })}>${t('Show gift cards')}</a>
+        </p>
+      `}
       ${order.refund_due && !order.refunds && html`
         <${MoneyRow}
           icon="undo-2"

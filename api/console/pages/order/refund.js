@@ -86,12 +86,13 @@ export function RefundDialog({ order, onClose }) {
         <div class="split">
           <div class="stack">
             <${Scope} order=${order} rest=${rest} draft=${draft} />
-            ${rest.payouts.some(one => !['balance', 'mock'].includes(one.provider)) && html`
+            ${rest.payouts.some(one => !['balance', 'gift_card', 'mock'].includes(one.provider)) && html`
               <${Select}
                 ...${field('to', t('Refund to'))}
                 options=${[
                   ['ORIGINAL', t('The original payment')],
                   ['WALLET', t('The customer’s wallet')],
+                  ['GIFT_CARD', t('A new gift card')],
                 ]}
               />
             `}
@@ -116,7 +117,7 @@ export function RefundDialog({ order, onClose }) {
             `}
             <${Reason}
               of=${
-                preview.error?.code === 'PAYMENT_METHOD_UNAVAILABLE'
+                preview.error?.code === 'PAYMENT_METHOD_UNAVAILABLE' && values.to === 'WALLET'
                   ? { words: t('Guests and demo payments can’t be refunded to a wallet.') }
                   : preview.error
               }
@@ -168,9 +169,7 @@ function Scope({ order, rest, draft: { values, field, set } }) {
       ${hasShipping && html`
         <${Check} ...${field('shipping', t('Refund shipping ({amount})', { amount: money(rest.shipping.amount) }))} />
       `}
-      ${order.fulfilment_status !== 'UNFULFILLED' && html`
-        <${Check} ...${field('restock', t('Put the items back in stock'))} />
-      `}
+      ${order.fulfilment_status !== 'UNFULFILLED' && html`<${Check} ...${field('restock', t('Put the items back in stock'))} />`}
       <${PersonalisedHint} order=${order} units=${values.units} />
     `}
   `;

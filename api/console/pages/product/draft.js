@@ -13,7 +13,7 @@ import { kept } from './matrix.js';
 /** Number of SKUs that are written at the same time. */
 const WRITES_AT_ONCE = 6;
 /** The fields that a new variant takes from the most similar one. */
-const INHERITED = ['price_minor', 'currency', 'weight_g', 'counts_stock', 'needs_shipping', 'can_backorder'];
+const INHERITED = ['price_minor', 'currency', 'weight_g', 'counts_stock', 'needs_shipping', 'can_backorder', 'gift_card'];
 
 /** Returns the value of each field, whether it has been edited or not. @param {Variant} variant @param {Skus} skus @returns {any} */
 export function shown(variant, skus) {
@@ -30,6 +30,7 @@ export function shown(variant, skus) {
     counts_stock: true,
     needs_shipping: true,
     ...variant,
+    ...(variant.gift_card && { counts_stock: false, needs_shipping: false }),
   };
 }
 
@@ -112,6 +113,7 @@ export const requested = (variants, skus, title) =>
       content: measure(variant.content),
       content_base: measure(variant.content_base),
       fields: variant.fields,
+      gift_card: variant.gift_card,
       // Until an upgrade is finished, only their defaults are possible, which reads omit.
       ...(sku_id
         ? { counts_stock, needs_shipping, can_backorder }

@@ -29,7 +29,7 @@ const parts = ({ of, media, canCount }) =>
     {
       label: t('Stock and delivery'),
       icon: 'truck',
-      names: ['counts_stock', 'can_backorder', 'needs_shipping'],
+      names: ['counts_stock', 'can_backorder', 'needs_shipping', 'gift_card'],
       Fields: Switches,
     },
   ].filter(part => part.Fields);

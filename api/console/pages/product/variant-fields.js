@@ -132,11 +132,16 @@ export function Switches(props) {
   return html`
     <div class="stack whole" data-gap="s">
       <${Check}
+        disabled=${props.of.gift_card}
         ...${field('counts_stock', t('Count the stock'))}
         help=${t('Goods that are not counted can always be ordered. Open orders keep what they hold.')}
       />
       ${props.of.counts_stock && html`<${Check} ...${field('can_backorder', t('Keep selling when sold out'))} />`}
-      <${Check} ...${field('needs_shipping', t('Needs shipping'))} />
+      <${Check} disabled=${props.of.gift_card} ...${field('needs_shipping', t('Needs shipping'))} />
+      <${Check}
+        ...${field('gift_card', t('This is a gift card'))}
+        help=${props.of.gift_card && t('Buyers get a code worth the price. No tax or discount applies to its sale.')}
+      />
     </div>
   `;
 }

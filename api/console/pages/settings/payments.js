@@ -107,6 +107,7 @@ const Methods = ({ values, field, input, set }) => html`
         ...${field('payment_methods', t('Payment methods'))}
         help=${t('Buyers see an online method only when you have connected its account.')}
         options=${Object.entries(paymentMethods())
+          .filter(([method]) => method !== 'gift_card')
           .filter(([method]) => isLocal(method) || values.payment_methods.includes(method))
           .map(([method, { name, help }]) => [method, name, help])}
       />

@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import type { FapiaoTitle, QuoteLine } from '@sdk';
-import { computed, ref } from 'vue';
+import { computed, reactive, ref } from 'vue';
 import AppCountdown from '@/components/AppCountdown.vue';
 import AppPrice from '@/components/AppPrice.vue';
 import AppScreen from '@/components/AppScreen.vue';
@@ -8,6 +8,8 @@ import AppSheet from '@/components/AppSheet.vue';
 import AppTick from '@/components/AppTick.vue';
 import EmptyState from '@/components/EmptyState.vue';
 import FapiaoSheet from '@/components/FapiaoSheet.vue';
+import GiftCardFace from '@/components/GiftCardFace.vue';
+import GiftCardSheet from '@/components/GiftCardSheet.vue';
 import GoodsLine from '@/components/GoodsLine.vue';
 import OwnFields from '@/components/OwnFields.vue';
 import { hasStatus } from '@/lib/api';
@@ -19,12 +21,13 @@ import { confirm, toast, useAction, usePage } from '@/lib/page';
 import { reasonText } from '@/lib/reasons';
 import { invitation } from '@/lib/session';
 import CouponSheet from './CouponSheet.vue';
+import { useGiftCards } from './gift-cards';
 import MethodList from './MethodList.vue';
 import { chosenMethod, usableMethods } from './methods';
 import { prepareOrder, useOrdering } from './ordering';
 import { cart, changeCart } from './purchase';
 
-const sheet = ref<'COUPONS' | 'FAPIAO'>();
+const sheet = ref<'COUPONS' | 'FAPIAO' | 'GIFT_CARD'>();
 const hasChosenCoupon = ref(false);
 const wantedMethod = ref<string>();
 const values = ref<FieldValues>({});
@@ -33,6 +36,7 @@ const note = ref('');
 const acceptedTerms = ref<string>();
 
 const action = useAction();
+const cards = reactive(useGiftCards());
 const { admittedAt, place } = useOrdering();
 const page = usePage(
   ({ id = '' }) => prepareOrder(id, !hasChosenCoupon.value),
@@ -40,9 +44,11 @@ const page = usePage(
 );
 
 const quote = computed(() => cart.value?.quote);
-const due = computed(() => quote.value?.payments[0]?.amount ?? quote.value?.totals.grand_total);
+const total = computed(() => quote.value?.totals.grand_total);
+const rest = computed(() => total.value && { ...total.value, amount: total.value.amount - cards.covered });
+const due = computed(() => quote.value?.payments[0]?.amount ?? rest.value);
 const balance = computed(() => quote.value?.payments[1]);
-const isFree = computed(() => quote.value?.totals.grand_total.amount === 0);
+const isFree = computed(() => rest.value?.amount === 0);
 const needsAddress = computed(() => cart.value?.has_goods_to_ship || cart.value?.needs_country);
 const methods = computed(() => usableMethods(cart.value?.payment_methods ?? [], due.value, cart.value?.own_payment_methods));
 const method = computed(() => chosenMethod(methods.value, wantedMethod.value));
@@ -89,12 +95,14 @@ async function submit() {
     acceptedTerms.value = consent.revision;
   }
 
+  const chosen = isFree.value ? undefined : method.value;
+  const restAfterCards = cards.covered ? rest.value : undefined;
   const details = {
     address: needsAddress.value ? address : undefined,
     billing: fapiao.value && { fapiao: fapiao.value },
     fields: checkedValues(asked.value, values.value),
     note: note.value.trim() || undefined,
-    payment_provider: isFree.value ? undefined : method.value,
+    payment_provider: cards.provider(chosen),
     expected_total: quote.value.totals.grand_total,
     accepted_terms: acceptedTerms.value,
   };
@@ -109,7 +117,8 @@ async function submit() {
     if (!no) return;
 
     invitation.value = '';
-    replace('/buy/pay', { no, now: '1' });
+    const isAsShown = !restAfterCards || (await cards.pay(no, restAfterCards.amount, chosen).catch(() => false));
+    replace('/buy/pay', isAsShown ? { no, now: '1' } : { no, short: '1' });
   } catch (error) {
     if (hasStatus(error, 409, 422)) await page.reload();
     throw error;
@@ -197,6 +206,16 @@ async function submit() {
           <text>{{ money(balance.amount) }}</text>
         </view>
       </view>
+      <view v-if="cards.payable?.amount" class="card stack">
+        <view class="row" @click="sheet = 'GIFT_CARD'">
+          <view class="grow">使用礼品卡</view>
+          <view v-if="cards.covered" class="accent">-{{ money({ ...cards.payable, amount: cards.covered }) }}</view>
+          <view class="icon dim i-chevron-right" />
+        </view>
+        <GiftCardFace v-for="card in cards.entered" :key="card.code!" :card="card">
+          <button class="btn small" @click="cards.remove(card)">移除</button>
+        </GiftCardFace>
+      </view>
       <MethodList v-if="quote && !isFree" :methods="methods" :chosen="method" @choose="wantedMethod = $event" />
       <view v-if="page.data.consent" class="card row small">
         <view
@@ -224,6 +243,11 @@ async function submit() {
         <button class="btn main" :loading="action.isBusy" @click="action.run(submit)">提交订单</button>
       </view>
       <CouponSheet v-if="sheet === 'COUPONS'" :trials="page.data.trials" @close="sheet = undefined" />
+      <GiftCardSheet
+        v-if="sheet === 'GIFT_CARD'"
+        is-paying
+        @choose="card => action.run(async () => cards.add(card))"
+        @close="sheet = undefined" />
       <FapiaoSheet v-if="sheet === 'FAPIAO'" :value="fapiao" @choose="setFapiao" @close="sheet = undefined" />
       <AppSheet v-if="admittedAt" title="正在排队" @close="back">
         <view class="card centre">

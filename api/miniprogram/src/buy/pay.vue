@@ -4,12 +4,14 @@ import { computed, ref, watch } from 'vue';
 import AppCountdown from '@/components/AppCountdown.vue';
 import AppPrice from '@/components/AppPrice.vue';
 import AppScreen from '@/components/AppScreen.vue';
+import GiftCardSheet from '@/components/GiftCardSheet.vue';
 import SubscribeButton from '@/components/SubscribeButton.vue';
 import { call, hasStatus, requireSession } from '@/lib/api';
 import { dateTime, money } from '@/lib/format';
 import { go, replace } from '@/lib/navigation';
 import { copy, useAction, usePage } from '@/lib/page';
 import { loadCustomer } from '@/lib/session';
+import { payByCard } from './gift-cards';
 import MethodList from './MethodList.vue';
 import { chosenMethod, isTransfer, usableMethods } from './methods';
 import { askProvider, payOrder } from './paying';
@@ -30,6 +32,7 @@ async function load({ no = '' }) {
 const action = useAction();
 const page = usePage(load, () => action.isBusy);
 const wantedMethod = ref<string>();
+const asksForCard = ref(false);
 
 const order = computed(() => page.data?.order);
 const isBalance = computed(() => order.value?.status === 'AWAITING_BALANCE');
@@ -88,6 +91,7 @@ watch(order, first => {
 <template>
   <AppScreen :page="page">
     <template v-if="order && due && isDue">
+      <view v-if="page.query.short" class="notice">礼品卡抵扣未全部完成，请核对应付金额</view>
       <view class="summary stack centre">
         <view class="dim">{{ isBalance ? '应付尾款' : order.payments?.length ? '应付定金' : '应付金额' }}</view>
         <AppPrice :value="due" :size="38" />
@@ -101,6 +105,15 @@ watch(order, first => {
         <view class="as-typed">{{ transfer }}</view>
       </view>
       <MethodList v-else-if="due.amount" :methods="methods" :chosen="method" @choose="wantedMethod = $event" />
+      <view v-if="due.amount && page.data?.settings?.takes_gift_cards" class="card row" @click="asksForCard = true">
+        <view class="grow">使用礼品卡</view>
+        <view class="icon dim i-chevron-right" />
+      </view>
+      <GiftCardSheet
+        v-if="asksForCard"
+        is-paying
+        @choose="card => action.run(() => payByCard(order!.order_no, card).then(page.reload))"
+        @close="asksForCard = false" />
       <view class="bar">
         <button class="btn" @click="replace('/orders/detail', { no: order?.order_no })">订单详情</button>
         <button v-if="transfer" class="btn main grow" @click="copy(transfer)">复制收款信息</button>

@@ -5,6 +5,7 @@ import { ApiError } from './api';
 export type Reason = {
   code?: string | null;
   reason?: string;
+  provider?: string;
   available?: number;
   limit?: number;
   unpaid_orders?: unknown;
@@ -25,6 +26,7 @@ const TEXTS: Record<string, string> = {
   RATES_UNAVAILABLE: '暂时无法计算运费，请稍后再试',
   FIELD_INVALID: '填写的信息不完整或不符合要求',
   INSUFFICIENT_BALANCE: '余额不足，请选择其他支付方式',
+  GIFT_CARD_SPENT: '订单中的礼品卡已被使用，请联系商家',
   PAYMENT_METHOD_UNAVAILABLE: '该支付方式暂不可用，请更换或联系商家',
   SHIPPING_PAUSED: '商家已暂停发货，请稍后下单',
   SHOP_CLOSED: '店铺暂未营业',
@@ -63,6 +65,14 @@ const COUPON_TEXTS: Record<string, string> = {
   STACK_GROUP: '优惠券不能与其他优惠同享',
 };
 
+const CARD_TEXTS: Record<string, string> = {
+  EMPTY: '礼品卡余额已用完',
+  EXPIRED: '礼品卡已过期',
+  CURRENCY: '礼品卡的币种不同',
+  BUYS_GIFT_CARDS: '礼品卡不能用于购买礼品卡',
+  PRESALE: '预售订单中，礼品卡须足以支付整笔款项',
+};
+
 const INPUTS: Record<string, string> = {
   name: '姓名',
   phone: '手机号',
@@ -72,6 +82,7 @@ const INPUTS: Record<string, string> = {
   bank_account: '银行账号',
 };
 
+export const cardReason = (reason = ''): string => CARD_TEXTS[reason] ?? '该礼品卡当前不可用，请联系商家';
 export const couponReason = (reason = ''): string => COUPON_TEXTS[reason] ?? '该优惠券当前不可用';
 
 export function reasonText({ code, reason, available, limit, unpaid_orders, message, translations }: Reason): string | undefined {
@@ -95,5 +106,6 @@ export function explain(error: unknown): string {
   const { code, details, message, errors } = error.problem;
   const input = INPUTS[errors?.[0]?.pointer.split('/').pop() ?? ''];
   if (input) return `请检查${input}是否正确`;
+  if ((details as Reason)?.provider === 'gift_card') return cardReason(reasonOf(error));
   return reasonText({ ...(details as Reason), code }) ?? message ?? '网络连接失败，请重试';
 }

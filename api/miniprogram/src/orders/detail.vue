@@ -9,6 +9,7 @@ import AppScreen from '@/components/AppScreen.vue';
 import BillTotals from '@/components/BillTotals.vue';
 import ContactButton from '@/components/ContactButton.vue';
 import FactRows from '@/components/FactRows.vue';
+import GiftCardFace from '@/components/GiftCardFace.vue';
 import GoodsLine from '@/components/GoodsLine.vue';
 import { call, requireSession } from '@/lib/api';
 import { dateTime, money } from '@/lib/format';
@@ -36,7 +37,7 @@ const page = usePage(async ({ no: order_no = '' }) => {
 
   const mayMove = !hasShipped(order) && !hasEnded(order) && order.status !== 'ON_HOLD';
   const mayHaveCase = hasShipped(order) || (order.payment_status === 'PAID' && !hasEnded(order) && !order.replaces);
-  const [parcels, refunds, cases, returnable, addresses, billing, invoices] = await Promise.all([
+  const [parcels, refunds, cases, returnable, addresses, billing, invoices, cards] = await Promise.all([
     loadParcels(order),
     call('GET /refunds', { query }),
     order.aftersales && call('GET /aftersales', { query }),
@@ -44,6 +45,7 @@ const page = usePage(async ({ no: order_no = '' }) => {
     mayMove ? call('GET /me/addresses') : undefined,
     loadBilling(order_no),
     call('GET /invoices', { query }),
+    order.has_gift_cards ? call('GET /orders/{order_no}/gift-cards', { path }) : undefined,
   ]);
   return {
     order,
@@ -54,9 +56,13 @@ const page = usePage(async ({ no: order_no = '' }) => {
     addresses: addresses?.data,
     billing,
     invoices: invoices.data,
+    cards: cards?.data ?? [],
   };
 });
-usePolling(page, () => page.data?.refunds.some(one => one.status !== 'SUCCEEDED'));
+usePolling(
+  page,
+  () => page.data?.refunds.some(one => one.status !== 'SUCCEEDED') || page.data?.cards.some(one => !one.last_characters),
+);
 
 const action = useAction();
 const isMoving = ref(false);
@@ -170,6 +176,11 @@ const move = (address: Address) =>
         <FactRows :facts="factsOf(order)" />
       </view>
       <OrderFapiao v-if="page.data.billing" :billing="page.data.billing" @change="page.reload()" />
+      <view v-for="(card, at) in page.data.cards" :key="at" class="card">
+        <GiftCardFace :card="card">
+          <button v-if="card.code" class="btn small" @click="copy(card.code)">复制卡密</button>
+        </GiftCardFace>
+      </view>
       <OrderInvoices v-if="page.data.invoices.length" :invoices="page.data.invoices" />
       <ContactButton />
       <view class="bar flush-right">

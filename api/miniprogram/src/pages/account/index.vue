@@ -1,7 +1,8 @@
 <script setup lang="ts">
-import { computed } from 'vue';
+import { computed, ref } from 'vue';
 import AppScreen from '@/components/AppScreen.vue';
 import ContactButton from '@/components/ContactButton.vue';
+import GiftCardSheet from '@/components/GiftCardSheet.vue';
 import LinkGrid from '@/components/LinkGrid.vue';
 import { call, session } from '@/lib/api';
 import { money } from '@/lib/format';
@@ -29,16 +30,23 @@ async function loadCounts() {
 }
 
 const page = usePage(async () => {
-  const [pages, invitation, counts] = await Promise.all([
+  const [pages, invitation, checkout, counts] = await Promise.all([
     call('GET /storefront/pages', { query: { lang: 'zh-CN' } }),
     // The links work without these.
     call('GET /agents/invitation').catch(() => undefined),
+    call('GET /storefront/checkout').catch(() => undefined),
     session.value && loadCounts().catch(() => undefined),
     loadCustomer(),
   ]);
-  return { pages: pages.data.filter(one => one.role), mayApply: invitation?.applications_open, counts };
+  return {
+    pages: pages.data.filter(one => one.role),
+    mayApply: invitation?.applications_open,
+    counts,
+    hasCards: checkout?.takes_gift_cards,
+  };
 });
 
+const checksCard = ref(false);
 const orderLinks = computed(() => [
   ...groups.map(group => ({
     ...group,
@@ -100,6 +108,11 @@ const wallet = computed(() => customer.value?.wallets.find(one => one.currency =
         <view class="title">我的服务</view>
         <LinkGrid :links="services" />
       </view>
+      <view v-if="page.data.hasCards" class="card row" @click="checksCard = true">
+        <view class="grow">礼品卡余额查询</view>
+        <view class="icon i-chevron-right dim" />
+      </view>
+      <GiftCardSheet v-if="checksCard" @close="checksCard = false" />
       <ContactButton />
       <view v-if="page.data.pages.length" class="card cells">
         <view v-for="one in page.data.pages" :key="one.id" class="cell" @click="go('/pages/page/index', { slug: one.slug })">

@@ -1,0 +1,66 @@
+// Gift cards from their sale or issue to the checkout of a guest.
+
+import assert from 'node:assert/strict';
+import { before, test } from 'node:test';
+import { PHONE, assertAccessible, dialog, open, page, signIn } from './browser.mjs';
+import { beginToBuy, fill, orderPath, press, product, see, unique } from './buyer.mjs';
+import { api, cny, home, signInApi } from './shop.mjs';
+
+before(signInApi);
+
+/** @param {string} code */
+async function redeem(code) {
+  await fill('Gift card code', code.toLowerCase());
+  await press('Redeem');
+  await see(`···· ${code.slice(-4)}`);
+}
+
+test('two cards pay a part of a guest’s order, and get it back when it is cancelled', async () => {
+  const other = await api('POST', '/gift-cards', { amount: cny(2_000) });
+  await page.goto(`${home}/console/`);
+  await signIn();
+  await open('/gift-cards');
+  await assertAccessible('/gift-cards');
+  await press('Issue gift card');
+  await dialog().getByLabel('Amount').fill('30');
+  await dialog().getByRole('button', { name: 'Issue gift card' }).click();
+  const code = await page.locator('code.secret').innerText();
+  await press('I have copied it');
+  await page.getByLabel('Last four characters of the code').fill(code);
+  await page.waitForURL(new RegExp(`q=${code.slice(-4)}$`));
+  await page.getByRole('link', { name: `···· ${code.slice(-4)}` }).click();
+  await page.getByRole('button', { name: 'Correct balance' }).waitFor();
+  await assertAccessible('a gift card');
+
+  await beginToBuy(await product(), { bypassCSP: true, ...PHONE });
+  await page.getByText('Use a gift card').click();
+  await redeem(code);
+  await redeem(other.code);
+  await page.getByLabel('Cash on delivery').check();
+  await assertAccessible('/checkout');
+  await press(/^Place order/);
+  await see(/Please pay .* on delivery/);
+  const { totals, amount_due } = await api('GET', orderPath());
+  assert.equal(totals.grand_total.amount - amount_due.amount, 5_000);
+
+  await api('POST', `${orderPath()}/cancel`, {});
+  await page.goto(`${home}/gift-card#${code}`);
+  await see('¥30.00');
+  await assertAccessible('/gift-card');
+});
+
+test('a bought card shows its code after the payment, and pays a whole order', async () => {
+  const variants = [{ code: unique(), price: cny(50_000), gift_card: true }];
+  const { slug } = await api('POST', '/products', { title: unique(), status: 'ACTIVE', variants });
+  await beginToBuy({ path: `/p/${slug}` });
+  await page.getByLabel('Demo payment').check();
+  await press(/^Place order/);
+  const code = await page.locator('.gift-cards code').filter({ hasText: '-' }).innerText();
+
+  await beginToBuy(await product());
+  await page.getByText('Use a gift card').click();
+  await redeem(code);
+  await press(/^Place order/);
+  await page.waitForURL(/\/o\//);
+  assert.equal((await api('GET', orderPath())).payment_status, 'PAID');
+});
