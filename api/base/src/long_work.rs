@@ -120,7 +120,8 @@ impl WorkTurn {
         if network.is_none() { turn.await } else { timeout(PATIENCE, turn).await.map_err(|_| busy())? }
     }
 
-    pub(crate) async fn take(api: &ApiState, network: Option<IpAddr>) -> ApiResult<Self> {
+    /// Waits without a time limit, to continue work that was admitted before.
+    pub async fn take(api: &ApiState, network: Option<IpAddr>) -> ApiResult<Self> {
         let turn = |place| Self { api: api.clone(), network, place };
         if HAS_TURN.get() {
             return Ok(turn(None));

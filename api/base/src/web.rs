@@ -251,7 +251,7 @@ fn has_tag(headers: &HeaderMap, tag: &HeaderValue) -> bool {
     elements(headers, IF_NONE_MATCH).any(|known| known == "*" || opaque(known) == tag)
 }
 
-pub(crate) fn accepts_gzip(headers: &HeaderMap) -> bool {
+pub fn accepts_gzip(headers: &HeaderMap) -> bool {
     elements(headers, ACCEPT_ENCODING).any(|coding| {
         let (name, weight) = coding.split_once(';').unwrap_or((coding, ""));
         let is_refused = weight.trim().strip_prefix("q=").and_then(|q| q.parse::<f32>().ok()).is_some_and(|q| q <= 0.0);

@@ -12,6 +12,7 @@ export const pages = [
   ['/shipments/late', () => import('../pages/shipments.js')],
   ['/shipments/parcels', () => import('../pages/shipments/parcels.js')],
   ['/shipments/:id', () => import('../pages/shipment.js')],
+  ['/product-feeds', () => import('../pages/product-feeds.js')],
   ['/automations', () => import('../pages/automations.js')],
   ['/automations/:id', () => import('../pages/automation.js')],
   ['/aftersales/revocations', () => import('../pages/aftersales/revocations.js')],

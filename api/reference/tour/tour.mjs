@@ -13,6 +13,7 @@ import { pages } from './pages.mjs';
 import { look } from './look.mjs';
 import { messages, openChannel } from './notifications.mjs';
 import { forecast } from './forecast.mjs';
+import { marketing } from './marketing.mjs';
 import { mailLinks } from './mail-links.mjs';
 import { giftCards } from './gift-cards.mjs';
 import { revocations } from './revocations.mjs';
@@ -79,6 +80,7 @@ export async function recordTour(home, shop, picture, receiverUrl) {
   await sinks(tour);
   await agentStock(tour);
   await messages(tour, buyer, colleague);
+  await marketing(tour);
   await sockets(tour);
   await graphql(tour);
   await services(tour);

@@ -72,6 +72,7 @@ mod own_account;
 mod payments;
 mod price_lists;
 mod problems;
+mod product_feeds;
 mod product_information;
 mod products;
 mod promotions;

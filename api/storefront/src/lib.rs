@@ -20,6 +20,7 @@
 //! | [`themes`] with [`template_calls`] | the templates of the pages |
 //! | [`json`] | the same catalogue for other front ends, at `/api/v2/storefront` |
 //! | [`gate`], [`checklist`] | a shop that is not open, and what it needs before it opens |
+//! | [`product_feeds`] | the catalogue for Google and Meta |
 //! | [`root_files`] | the files that verify the domain |
 //! | [`scripts`], [`hosts`] | the merchant's scripts and CSS; the hosts of the console and of another front end |
 //! | [`assets`] | style sheets, scripts, typeface |
@@ -52,6 +53,7 @@ mod preview;
 mod price_note;
 mod product;
 mod product_facts;
+mod product_feeds;
 mod root_files;
 mod rows;
 mod scripts;
@@ -124,6 +126,7 @@ pub const SUBJECT: Subject = Subject {
             preview::endpoints(make_requested),
             themes::routes::endpoints(make_requested),
             root_files::endpoints(),
+            product_feeds::routes::endpoints(),
             scripts::routes::endpoints(),
             hosts::endpoints(),
         ]
@@ -138,6 +141,7 @@ static KINDS: &[DocumentRules] = &[
     DocumentRules::of::<themes::kind::Theme>(),
     DocumentRules::of::<themes::kind::LiveTheme>(),
     DocumentRules::of::<root_files::kind::RootFiles>(),
+    DocumentRules::of::<product_feeds::kind::ProductFeed>(),
 ];
 
 /// Number of products that are shown below another one.
@@ -154,6 +158,7 @@ enum StorePage {
     Written,
     Buying(BuyingPage),
     Sitemap,
+    ProductFeed,
     Robots,
     Status,
     Asset,
@@ -166,7 +171,7 @@ enum StorePage {
 /// Longer paths that no route has are counted under this template, too.
 const ANY_PAGE: &str = "/{page}";
 /// Path templates of the storefront. The metrics count requests under them.
-const PAGES: [(&str, StorePage); 20] = [
+const PAGES: [(&str, StorePage); 21] = [
     ("/", StorePage::Home),
     ("/c/{category}", StorePage::Category),
     ("/p/{slug}", StorePage::Product),
@@ -182,6 +187,7 @@ const PAGES: [(&str, StorePage); 20] = [
     ("/gift-card", StorePage::Buying(BuyingPage::GiftCard)),
     ("/contact", StorePage::Buying(BuyingPage::Contact)),
     ("/sitemap.xml", StorePage::Sitemap),
+    ("/product-feeds/{file}", StorePage::ProductFeed),
     ("/robots.txt", StorePage::Robots),
     (status::PATH, StorePage::Status),
     (status::SHORT_PATH, StorePage::Status),
@@ -354,6 +360,11 @@ async fn answer(api: &ApiState, kind: StorePage, request: Request) -> Response {
     if let Some(file) = root_files::serve(api, &visit).await.transpose() {
         return file.map_or_else(|problem| failed(api, &visit, &problem), cached);
     }
+    if kind == StorePage::ProductFeed
+        && let Some(feed) = Box::pin(product_feeds::file::serve(api, &visit, &name, network)).await.transpose()
+    {
+        return feed.unwrap_or_else(|problem| failed(api, &visit, &problem));
+    }
     if let Some(redirect) = themes::serving::switch_preview(api, &visit) {
         return redirect;
     }
@@ -488,7 +499,7 @@ fn make(api: &ApiState, kind: StorePage, name: &str, visit: &Visit, rows: &Store
         },
         StorePage::Sitemap => Shown::Sitemap(sitemap::sitemap(visit, rows, after)?),
         StorePage::Unavailable => return Err(Problem::new(Code::Overloaded, "the file cannot be read now")),
-        StorePage::Robots | StorePage::Status | StorePage::Asset | StorePage::Nowhere => {
+        StorePage::ProductFeed | StorePage::Robots | StorePage::Status | StorePage::Asset | StorePage::Nowhere => {
             missing(visit, &shop, rows, &links::last_name(visit))?
         }
     };
@@ -602,6 +613,7 @@ fn search(
         let found = find(api, rows, None, choice.search_after(None, SUGGESTED_MAX))?;
         return Ok(page(lists::suggestions(visit, shop, &text, &found.page)));
     }
+
     let found = find(api, rows, None, choice.search(visit, after))?;
     Ok(page(lists::search(visit, shop, &choice, found.is_exact, &found.page)))
 }

@@ -206,12 +206,16 @@ fn subject(visit: &Visit, shop: &ShopFrame, product: &ShownProduct, path: &str, 
         "image": pictures.collect::<Vec<_>>(),
         "url": visit.canonical(path, &[]),
     });
-    let prices = product.prices(shop.currency);
+
+    // Google compares the item of a feed with the offer on the page that it links to.
+    let named = chosen_variant(visit, product).filter(|one| one.is_for_sale && visit.parameter("sku").is_some());
+    let prices = named.map_or_else(|| product.prices(shop.currency), |variant| vec![variant.price]);
+    let shown = named.map_or_else(|| product.availability(), ShownVariant::availability);
     if let (Some(low), Some(high)) = (prices.first(), prices.last()) {
         let mut offers = json!({
             "@type": "Offer",
             "priceCurrency": low.currency.as_str(),
-            "availability": format!("https://schema.org/{}", availability(product)),
+            "availability": format!("https://schema.org/{}", availability(shown)),
         });
         if prices.len() > 1 {
             offers["@type"] = "AggregateOffer".into();
@@ -226,9 +230,9 @@ fn subject(visit: &Visit, shop: &ShopFrame, product: &ShownProduct, path: &str, 
     subject
 }
 
-/// Returns the best availability of a variant, see <https://schema.org/ItemAvailability>.
-fn availability(product: &ShownProduct) -> &'static str {
-    match product.availability() {
+/// See <https://schema.org/ItemAvailability>.
+fn availability(shown: ShownAvailability) -> &'static str {
+    match shown {
         ShownAvailability::InStock => "InStock",
         ShownAvailability::Backorder => "BackOrder",
         ShownAvailability::Presale => "PreOrder",

@@ -14,6 +14,7 @@ mod goods;
 mod locations;
 mod look;
 pub mod maintenance;
+mod marketing;
 pub mod more;
 mod office;
 mod parcels;
@@ -185,6 +186,7 @@ async fn create_today(
     rules::create_flash_sale(client, skus).await?;
     rules::create_presale(client, skus).await?;
     set_public_url(client, endpoints).await?;
+    marketing::create(client, NAME).await?;
     goods::request_sold_out(client, skus).await?;
     team.finish(client).await
 }

@@ -238,6 +238,7 @@ export const names = () =>
     'notifications.notification.failed': t('Notification failed'),
     'notifications.notification.dropped': t('Notification dropped'),
     ...edits('notifications.recipient', t('Inbox and consents')),
+    ...edits('catalog.product_feed', t('Product feed')),
     ...edits('notifications.restock_request', t('Back-in-stock request')),
     'notifications.restock_request.confirmed': t('Back-in-stock request confirmed'),
     'notifications.restock_request.notified': t('Back-in-stock request fulfilled'),

@@ -77,6 +77,7 @@ const CHAPTER: Chapter = Chapter {
     title: "Catalogue",
     tags: &[
         ("storefront", "Public catalogue", "Published products with the buyer's prices, without a key."),
+        ("product-feeds", "Product feeds", "The catalogue as a file that Google and Meta fetch."),
         ("themes", "Themes", "The templates, styles and sections of the storefront."),
         ("scripts", "Scripts", "Analytics and other scripts of the storefront, which run with the buyer's consent."),
         ("words", "Words of the storefront", "Replacements for the texts that buyers read."),

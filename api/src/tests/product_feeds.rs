@@ -1,0 +1,141 @@
+//! The feeds for Google and Meta, and the products that lack data for them.
+
+use std::{collections::BTreeSet, io::Read};
+
+use flate2::read::GzDecoder;
+
+use super::{
+    console::load,
+    rules::{create, delete, promotion},
+    samples::{turned, two_colours},
+    storefront::{page, product},
+    *,
+};
+
+struct FeedingShop {
+    bench: Bench,
+    picture: Value,
+}
+
+/// Returns the texts of all elements with a name.
+fn values<'a>(xml: &'a str, name: &str) -> Vec<&'a str> {
+    let start = format!("<g:{name}>");
+    let end = format!("</g:{name}>");
+    xml.lines().filter_map(|line| line.strip_prefix(&start)?.strip_suffix(&end)).collect()
+}
+
+impl FeedingShop {
+    async fn start() -> Self {
+        let bench = Bench::start().await;
+        let settings = json!({"public_url": "https://shop.example", "language": "en", "further_languages": ["de"]});
+        bench.write(ask(Method::PATCH, "/api/v2/settings").json(&settings).header("if-match", "*")).await.expect(200);
+        let upload = ask(Method::POST, "/api/v2/files").bytes(turned(&two_colours(4, 4)));
+        let picture = bench.write(upload).await.expect(201)["hash"].take();
+        Self { bench, picture }
+    }
+
+    async fn product(&self, title: &str, variants: &[(i64, u64)], mut more: Value) -> Value {
+        more["media"] = json!([{"hash": self.picture, "alt": ""}]);
+        product(&self.bench, title, variants, more).await
+    }
+
+    /// Returns the path of a new feed in the API, and that of its file.
+    async fn feed(&self, body: Value) -> (String, String) {
+        let (path, id) = create(&self.bench, "/api/v2/product-feeds", body).await;
+        (path, format!("/product-feeds/{id}.xml"))
+    }
+
+    async fn fetch(&self, file: &str) -> String {
+        let got = load(&self.bench, Method::GET, file, &[]).await;
+        let xml = String::from_utf8(got.body.to_vec()).unwrap();
+        assert!(xml.starts_with("<?xml") && xml.ends_with("</rss>\n"), "{xml}");
+        xml
+    }
+}
+
+/// facebook/facebook-for-woocommerce#965 and #11, facebookarchive/Facebook-For-OpenCart#607: one of a sale's
+/// two prices was missing. facebook/facebook-for-woocommerce#2008, Shopify/dawn#3647 and
+/// woocommerce/woocommerce#30799: the page of a variant had another price.
+/// facebookarchive/facebook-for-magento2#94: an invalid price. vitalybaev/php-google-merchant-feed#1: the
+/// wrong word for stock.
+#[tokio::test(flavor = "multi_thread")]
+async fn each_variant_has_the_price_and_the_stock_of_the_page_that_it_links_to() {
+    let shop = FeedingShop::start().await;
+    let tea = shop.product("Tea", &[(1_000, 5), (200_000, 0)], json!({"options": ["Size"]})).await;
+    let (_, google) = shop.feed(json!({"service": "GOOGLE"})).await;
+    assert_eq!(values(&shop.fetch(&google).await, "sale_price"), [""; 0]);
+
+    create(&shop.bench, "/api/v2/promotions", promotion(json!({}))).await;
+    create(&shop.bench, "/api/v2/promotions", promotion(json!({"code": "SECRET", "needs_coupon": true}))).await;
+    let xml = shop.fetch(&google).await;
+    assert_eq!(values(&xml, "price"), ["10.00 CNY", "2000.00 CNY"]);
+    assert_eq!(values(&xml, "sale_price"), ["9.00 CNY", "1800.00 CNY"]);
+    assert_eq!(values(&xml, "availability"), ["in_stock", "out_of_stock"]);
+    assert_eq!(values(&xml, "item_group_id"), [tea["id"].as_str().unwrap(); 2]);
+
+    let link = values(&xml, "link")[1].strip_prefix("https://shop.example").unwrap().replace("&amp;", "&");
+    let html = page(&load(&shop.bench, Method::GET, &link, &[]).await, 200);
+    assert!(html.contains(r#""price":"1800.00""#) && html.contains("OutOfStock"), "{html}");
+
+    let translation = ask(Method::PUT, &format!("/api/v2/translations/{}/de", text(&tea["id"])));
+    shop.bench.write(translation.json(&json!({"name": "Tee"})).header("if-match", "*")).await.expect(200);
+    let xml = shop.fetch(&shop.feed(json!({"service": "META", "language": "de"})).await.1).await;
+    assert_eq!(values(&xml, "title"), ["Tee, 50 g", "Tee, 100 g"]);
+    assert_eq!(values(&xml, "size"), ["50 g", "100 g"]);
+    assert_eq!(values(&xml, "availability"), ["in stock", "out of stock"]);
+}
+
+/// facebook/facebook-for-woocommerce#692: the merchant learned of missing data only from the service.
+/// umbraco/Umbraco.Commerce.Issues#842: one product made the whole file invalid.
+#[tokio::test(flavor = "multi_thread")]
+async fn missing_data_is_listed_and_no_text_becomes_markup() {
+    let shop = FeedingShop::start().await;
+    let awaited = |barcode: &str| json!([{"code": barcode, "price": money(100), "barcode": barcode, "can_backorder": true, "content": "2 m2"}]);
+    let complete = json!({
+        "description": "]]> \u{ffff}\n<b>", "attributes": {"Vendor": "A & B"}, "extra_delivery_days": 9,
+        "variants": awaited("4006381333931"),
+    });
+    shop.product("Mat", &[], complete).await;
+    shop.product("Rug", &[], json!({"variants": awaited("4006381333932")})).await;
+    shop.product("Own", &[(100, 1)], json!({"description": "Ours."})).await;
+    product(&shop.bench, "Bare", &[(100, 1)], json!({"description": "No.", "attributes": {"Brand": "C"}})).await;
+    shop.product("Hidden", &[(100, 1)], json!({"hidden": true})).await;
+    shop.product("Draft", &[(100, 1)], json!({"status": "DRAFT"})).await;
+
+    let (path, file) = shop.feed(json!({"service": "GOOGLE", "own_brand": "Leaf"})).await;
+    let xml = shop.fetch(&file).await;
+    assert_eq!(values(&xml, "description"), ["Ours.", "Rug", "]]&gt;   &lt;b&gt;"]);
+    assert_eq!(values(&xml, "brand"), ["Leaf", "Leaf", "A &amp; B"]);
+    assert_eq!(values(&xml, "availability"), ["in_stock", "out_of_stock", "backorder"]);
+    assert_eq!(values(&xml, "gtin"), ["4006381333931"]);
+    assert_eq!(values(&xml, "identifier_exists"), ["no"]);
+    assert_eq!(values(&xml, "unit_pricing_measure"), ["2 sqm"; 2]);
+
+    let gaps = shop.bench.send(get(&format!("{path}/gaps"))).await.expect(200);
+    let missing = Value::from_iter(gaps["data"].as_array().unwrap().iter().map(|one| one["missing"].clone()));
+    assert_eq!(missing, json!([["PICTURE", "BARCODE"], ["DESCRIPTION", "VALID_BARCODE", "DELIVERY_DATE"]]));
+    assert_eq!(gaps["items"], 3);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_feed_of_several_parts_is_whole_and_a_closed_shop_has_none() {
+    let shop = FeedingShop::start().await;
+    for title in ["A", "B", "C"] {
+        shop.product(title, &[(100, 1); 100], json!({})).await;
+    }
+    let (path, file) = shop.feed(json!({"service": "META"})).await;
+    let xml = shop.fetch(&file).await;
+    assert_eq!([values(&xml, "id").len(), BTreeSet::from_iter(values(&xml, "id")).len()], [300; 2]);
+
+    let packed = load(&shop.bench, Method::GET, &file, &[("accept-encoding", "gzip")]).await;
+    let mut unpacked = String::new();
+    GzDecoder::new(&packed.body[..]).read_to_string(&mut unpacked).unwrap();
+    assert_eq!(unpacked, xml);
+
+    shop.bench.write(delete(&path)).await.expect(200);
+    assert_eq!(load(&shop.bench, Method::GET, &file, &[]).await.status, 404);
+    let (_, file) = shop.feed(json!({"service": "META"})).await;
+    let close = ask(Method::PATCH, "/api/v2/config/opening").json(&json!({"mode": "PASSWORD", "password": "tea"}));
+    shop.bench.write(close.header("if-match", "*")).await.expect(200);
+    assert_eq!(load(&shop.bench, Method::GET, &file, &[]).await.status, 403);
+}

@@ -1,0 +1,8 @@
+//! The catalogue as RSS for Google Merchant Center and Meta. Nothing of it is stored: `items` reads the
+//! products as their pages do, for the `file` and for the list of missing data in `routes`.
+
+pub mod file;
+mod items;
+pub mod kind;
+pub mod routes;
+mod values;
