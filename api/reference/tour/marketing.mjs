@@ -1,6 +1,17 @@
-// The steps of a product feed.
+// The steps of a product feed and of a subscriber.
 
 /** @typedef {import('./recorder.mjs').Recorder} Recorder */
+
+const email = 'reader@example.com';
+const example = { token: 'the-token-of-the-link' };
+
+/** Waits for an e-mail, and returns the token of its link. @param {Recorder} tour @param {string} scene */
+async function tokenOf(tour, scene) {
+  const isSent = (/** @type {{ data: { recipient: string }[] }} */ page) => page.data[0]?.recipient === email;
+  const { data } = await tour.until('listNotifications', isSent, { query: { scene, status: 'SENT', limit: 1 } });
+  tour.ids.notification_id = data[0].id;
+  return /#\w+=(\S+)/.exec((await tour.call('getNotification')).content.text)?.[1];
+}
 
 /** @param {Recorder} tour */
 export async function marketing(tour) {
@@ -8,5 +19,19 @@ export async function marketing(tour) {
   await tour.create('createProductFeed', 'product_feed_id', { service: 'GOOGLE', language: 'en' });
   await tour.call('changeProductFeed', { own_brand: 'Leaf' });
   for (const step of ['getProductFeed', 'listProductFeedGaps', 'deleteProductFeed']) await tour.call(step);
+
+  await tour.call('replaceNewsletterSettings', { enabled: true });
+  await tour.call('requestSubscription', { email });
+  await tour.call('confirmSubscription', { token: await tokenOf(tour, 'newsletter.confirm') });
+  tour.ids.subscriber_id = (await tour.call('listSubscribers', undefined, { query: { email } })).data[0].id;
+  await tour.call('getSubscriber');
+
+  await tour.call('endSubscription', {});
+  tour.describe('unsubscribeFromOffers', { query: example, file: 'one-click.txt', status: 202, response: {} });
+  tour.describe('openOffersUnsubscribePage', {
+    query: example,
+    status: 200,
+    response: { page: `/account#unsubscribe=${example.token}` },
+  });
   Object.assign(tour.ids, earlier);
 }

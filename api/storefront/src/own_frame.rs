@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use agora_api_base::response::problem::ApiResult;
+use agora_api_base::{response::problem::ApiResult, shared::buyers::mail_consent::offers_newsletter};
 use agora_domain::{
     content::{LegalRole, LookContact, Page, ShopLook},
     markdown::to_html,
@@ -34,6 +34,24 @@ const NETWORKS: [(&str, &str); 11] = [
     ("bilibili.com", "哔哩哔哩"),
 ];
 
+/// `shop.js` sends it. The input has no name, so that the address never becomes part of a URL.
+fn newsletter_form(visit: &Visit) -> Markup {
+    html! {
+        form.newsletter
+            data-sent=(visit.say("If you are not subscribed yet, open the link in our e-mail to confirm."))
+            data-invalid=(visit.say("Check your e-mail address."))
+            data-failed=(visit.say("That didn’t work. Please try again later.")) {
+            label for="subscriber" { (visit.say("Newsletter")) }
+            p { (visit.say("News, offers and reminders of your cart. Unsubscribe at any time.")) }
+            div {
+                input #subscriber.input type="email" autocomplete="email" required placeholder=(visit.say("E-mail"));
+                button.btn { (visit.say("Subscribe")) }
+            }
+            p aria-live="polite" {}
+        }
+    }
+}
+
 #[derive(Default)]
 pub struct OwnFrame {
     pub look: Option<Arc<ShownLook>>,
@@ -42,6 +60,7 @@ pub struct OwnFrame {
     pub footer_menu: Vec<ShownLink>,
     pub legal_links: Vec<ShownLink>,
     pub has_withdrawal: bool,
+    pub has_newsletter: bool,
     pub price_note: Option<PriceNote>,
     pub has_gift_cards: bool,
 }
@@ -54,6 +73,7 @@ impl OwnFrame {
         let mut frame = Self {
             look: rows.look.clone(),
             has_withdrawal: rows.offers.rules.consumer.withdrawal.is_some(),
+            has_newsletter: offers_newsletter(&rows.api, rows.view())?,
             legal_links: legal.iter().map(ShownLink::of_page).collect(),
             has_gift_cards: rows.view().has_gift_cards(),
             price_note: PriceNote::new(look, is_set_up, &rows.offers.rules, shipping_page, rows.api.shop.wall_ms()),
@@ -90,6 +110,7 @@ impl OwnFrame {
     pub fn small_print(&self, visit: &Visit) -> Markup {
         let registrations = self.content().map(ShopLook::registrations).unwrap_or_default();
         html! {
+            @if self.has_newsletter { (newsletter_form(visit)) }
             @if self.has_gift_cards { p { a href=(visit.link("/gift-card", &[])) { (visit.say("Check a gift card")) } } }
             @if self.has_withdrawal {
                 p { a.withdraw href=(visit.link("/withdraw", &[])) { (visit.say("Withdraw from contract here")) } }

@@ -1,12 +1,34 @@
-//! The demo's product feeds.
+//! The demo's product feeds and subscribers.
 
 use agora_client::Client;
+use http::Method;
 use serde_json::json;
+
+use crate::terminal::output::list;
 
 pub async fn create(client: &Client, brand: &str) -> anyhow::Result<()> {
     for service in ["GOOGLE", "META"] {
         let feed = json!({"service": service, "own_brand": brand});
         client.post("/api/v2/product-feeds", &format!("demo-feed-{service}"), &feed).await?;
+    }
+
+    client.put("/api/v2/config/newsletter", "demo-newsletter", &json!({"enabled": true})).await?;
+    for name in ["dana", "emil", "fen"] {
+        // A refusal is no error: the shop may have no channel.
+        let body = json!({"email": format!("{name}@example.com")});
+        client.send(Method::POST, "/api/v2/subscribers", None, Some(&body)).await?;
+    }
+    Ok(())
+}
+
+/// Follows the links in the e-mails that have been sent by now. The channel of previews shows them.
+pub async fn confirm_subscribers(client: &Client) -> anyhow::Result<()> {
+    let sent = client.get("/api/v2/notifications?scene=newsletter.confirm&status=SENT").await?;
+    for id in list(&sent.body, "data").iter().filter_map(|mail| mail["id"].as_str()) {
+        let mail = client.get(&format!("/api/v2/notifications/{id}")).await?;
+        let text = mail.body["content"]["text"].as_str().unwrap_or_default();
+        let token = text.lines().find_map(|line| line.split_once("#subscribe=")).map(|(_, token)| token);
+        client.send(Method::POST, "/api/v2/subscribers/confirm", None, Some(&json!({"token": token}))).await?;
     }
     Ok(())
 }

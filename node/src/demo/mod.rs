@@ -138,6 +138,7 @@ async fn create(client: &Client, endpoints: &[Address], shop_key: &str) -> anyho
     let history = past_orders::create(&many, &buyers, &customers);
     let today = create_today(client, endpoints, shop_key, &categories, &goods, &customers, &buyers.ids);
     let ((), (), agent) = Box::pin(try_join3(history, visitors::visit(endpoints), today)).await?;
+    marketing::confirm_subscribers(client).await?;
     // Created last, so that no event waits for it.
     create_sink(client).await?;
     let account = customers.into_iter().next().context("there are no customers")?;

@@ -235,9 +235,28 @@ impl Client {
         }
         let head = head.to_ascii_lowercase();
         let status = head.split(' ').nth(1)?.parse().ok()?;
+        if head.contains("transfer-encoding: chunked") {
+            return Some((status, read_chunks(&mut reader)?));
+        }
         let length = head.lines().find_map(|line| line.strip_prefix("content-length: "))?.parse().ok()?;
         let mut body = vec![0; length];
         reader.read_exact(&mut body).ok()?;
         Some((status, String::from_utf8_lossy(&body).into_owned()))
+    }
+}
+
+fn read_chunks(reader: &mut impl BufRead) -> Option<String> {
+    let mut body = Vec::new();
+    loop {
+        let mut line = String::new();
+        reader.read_line(&mut line).ok()?;
+        let length = usize::from_str_radix(line.trim(), 16).ok()?;
+
+        let mut chunk = vec![0; length + "\r\n".len()];
+        reader.read_exact(&mut chunk).ok()?;
+        if length == 0 {
+            return String::from_utf8(body).ok();
+        }
+        body.extend_from_slice(&chunk[..length]);
     }
 }

@@ -137,6 +137,26 @@ fn revocations_and_erasures_outlast_restores() {
 }
 
 #[test]
+fn an_unsubscription_outlasts_a_restore() {
+    let shop = Shop::new();
+    let node = shop.start();
+    shop.call("PATCH", "/settings", &json!({"public_url": "https://shop.example"}));
+    let customer = shop.call("POST", "/customers", &json!({"name": "Ada", "email": "ada@example.com"}));
+    shop.call("PATCH", &format!("/customers/{}", text(&customer, "id")), &json!({"accepts_marketing": true}));
+    shop.backup("create");
+    let point = shop.call("POST", "/categories", &json!({"name": "Tea"}));
+
+    let row = shop.get("/exports/subscribers?format=ndjson");
+    shop.call("POST", text(&row, "unsubscribe_url").split_once("/api/v2").unwrap().1, &json!({}));
+    shop.wait_archived(&shop.get("/subscribers")["data"][0]);
+    node.stop(Signal::KILL);
+
+    shop.restore(&format!("--to {}", point["log_index"]));
+    let _node = shop.start();
+    assert_eq!(shop.get("/subscribers")["data"][0]["status"], "UNSUBSCRIBED");
+}
+
+#[test]
 fn a_restore_keeps_prior_prices_and_the_right_under_which_an_order_was_placed() {
     let shop = Shop::new();
     let node = shop.start();

@@ -16,7 +16,7 @@ use std::{
 
 use agora_domain::{
     AccountEvent, AccountId, Change, DocumentEvent, Uid,
-    buyers::{Customer, CustomerIdentity, CustomerSession, CustomerStatus},
+    buyers::{Customer, CustomerIdentity, CustomerSession, CustomerStatus, Subscriber, SubscriberStatus},
     document::{DocumentBody, DocumentKind, DocumentRules},
     payments::GiftCard,
     people::{Actor, ApiKey, AuditTopic, Session, Staff, StaffStatus},
@@ -55,7 +55,7 @@ pub enum RevocationKind {
 pub struct Revocation {
     /// `ACCESS_CHANGED` is any other change of a person. It is repeated only as far as it takes access away.
     pub kind: RevocationKind,
-    /// The id of the key, member of staff, account, session, identity, gift card,
+    /// The id of the key, member of staff, account, session, identity, gift card, subscriber,
     /// webhook, sink or identity provider.
     pub object_id: String,
     /// The actor, as in the audit trail.
@@ -203,6 +203,10 @@ impl Revocations {
         if kind == GiftCard::KIND.number {
             let is_stopped = GiftCard::parse(body).ok().is_none_or(|card| card.disabled || card.paid_minor() == 0);
             return is_stopped.then(|| (RevocationKind::Disabled, format!("{}{id}", GiftCard::KIND.id_prefix)));
+        }
+        if kind == Subscriber::KIND.number {
+            let has_left = Subscriber::parse(body).ok()?.status == SubscriberStatus::Unsubscribed;
+            return has_left.then(|| (RevocationKind::Disabled, format!("{}{id}", Subscriber::KIND.id_prefix)));
         }
         if kind == Customer::KIND.number {
             return Some((self.classify_customer(id, verb, body)?, AccountId(id).to_string()));

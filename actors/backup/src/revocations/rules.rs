@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use agora_actors::ReadView;
 use agora_domain::{
     AccountId, Uid,
-    buyers::{Customer, CustomerAction, CustomerIdentity, CustomerStatus},
+    buyers::{Customer, CustomerAction, CustomerIdentity, CustomerStatus, Registration, Subscriber},
     document::{DocumentBody, DocumentOperation, ListKey, to_json},
     id::PrefixedId,
     payments::GiftCard,
@@ -56,6 +56,7 @@ impl RevocationRules {
             _ if lost.is_skipped => Ok(Vec::new()),
             kind if kind == Erasure::KIND.number => self.erase(view, lost),
             kind if kind == GiftCard::KIND.number => self.disable_card(view, lost),
+            kind if kind == Subscriber::KIND.number => self.unsubscribe(view, lost),
             _ => self.remove(view, lost),
         }
     }
@@ -64,6 +65,18 @@ impl RevocationRules {
         let Some(card) = view.content::<GiftCard>(lost.document)? else { return Ok(Vec::new()) };
         self.report(lost, "gift card", &[(true, "disabled")]);
         Ok(vec![put(lost.document, &GiftCard { disabled: true, ..card })?])
+    }
+
+    /// An address that the restored shop does not know is not added, because no erasure would find it.
+    fn unsubscribe(&mut self, view: &ReadView, lost: &Revocation) -> Result<Vec<RepeatedWrite>> {
+        let later = Subscriber::parse(&lost.body).map_err(ArchiveError::failed)?;
+        let stored = view.latest::<Subscriber>(Subscriber::with_email(&later.email))?.map(|(id, _)| id);
+        let has_account = view.document_by_code::<Customer>(&Registration::Registered.code(&later.email))?.is_some()
+            || view.guest_with(&later.email)?.is_some();
+        let Some(id) = stored.or(has_account.then_some(lost.document)) else { return Ok(Vec::new()) };
+
+        self.report(lost, "subscriber", &[(true, "unsubscribed")]);
+        Ok(vec![put(id, &later)?])
     }
 
     fn remove(&mut self, view: &ReadView, lost: &Revocation) -> Result<Vec<RepeatedWrite>> {

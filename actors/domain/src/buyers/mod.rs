@@ -11,6 +11,7 @@ mod past_order_lists;
 mod request;
 mod session;
 mod sign_in_settings;
+mod subscriber;
 mod tax_exemption;
 mod vat_check;
 
@@ -31,6 +32,7 @@ pub use self::{
     request::{BuyerRequest, NewGuest, Registrant},
     session::CustomerSession,
     sign_in_settings::{AlipayMiniProgram, SignInSettings, WechatApp, WechatAppKind},
+    subscriber::{ConsentProof, Subscriber, SubscriberStatus},
     tax_exemption::TaxExemption,
     vat_check::{VatCheck, VatCheckAction, VatFollowUp, VatResult},
 };

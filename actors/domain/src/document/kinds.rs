@@ -22,7 +22,7 @@ use crate::{
     automations::{Automation, AutomationRun},
     buyers::{
         Cart, Customer, CustomerIdentity, CustomerLevels, CustomerSession, ExceptionConsent, PastOrder, SignInSettings,
-        VatCheck,
+        Subscriber, VatCheck,
     },
     catalogue::{BulkChange, Category, Import, ImportPart, Manufacturer, PriceList, Product, Translation},
     content::{Page, PageLink, ShopLook},
@@ -81,6 +81,7 @@ const KINDS: &[DocumentRules] = &[
     DocumentRules::of::<CustomerLevels>(),
     DocumentRules::of::<Customer>(),
     DocumentRules::of::<Cart>(),
+    DocumentRules::of::<Subscriber>(),
     DocumentRules::of::<CustomerSession>(),
     DocumentRules::of::<Payment>(),
     DocumentRules::of::<Refund>(),

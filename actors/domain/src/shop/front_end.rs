@@ -15,14 +15,15 @@ pub struct FrontEnd {
     pub origins: Vec<String>,
     /// The addresses that replace the built-in pages in links. `home`, `account` and `agent` have no placeholder.
     /// `product` and `page` have `{slug}`, and `order` has `{order_no}` and `{token}`. `password`, `verify_email`,
-    /// `change_email`, `guest_orders`, `restock_confirm` and `restock_stop` have `{token}`, which must follow a `#`.
+    /// `change_email`, `guest_orders`, `subscribe`, `unsubscribe`,
+    /// `restock_confirm` and `restock_stop` have `{token}`, which must follow a `#`.
     pub links: BTreeMap<String, String>,
 }
 
 impl FrontEnd {
     pub const ORIGINS_MAX: usize = 20;
     /// The name of each link, and its built-in page. The first that fits counts.
-    pub const LINKS: [(&str, &str); 12] = [
+    pub const LINKS: [(&str, &str); 14] = [
         ("home", "/"),
         ("product", "/p/{slug}"),
         ("page", "/pages/{slug}"),
@@ -33,6 +34,8 @@ impl FrontEnd {
         ("guest_orders", "/account#guest={token}"),
         ("restock_confirm", "/account#notify={token}"),
         ("restock_stop", "/account#stop={token}"),
+        ("subscribe", "/account#subscribe={token}"),
+        ("unsubscribe", "/account#unsubscribe={token}"),
         ("account", "/account"),
         ("agent", "/agent"),
     ];

@@ -379,7 +379,7 @@ impl RequestLimits {
         *busy_until = busy_until.saturating_sub(interval);
     }
 
-    /// Counts a request for an e-mail about a sold-out SKU. Like an account, it names any address.
+    /// Counts a request for an e-mail about a sold-out SKU or the newsletter. Like an account, it names any address.
     ///
     /// # Errors
     /// 429 with the time until the next request is allowed.
@@ -522,7 +522,7 @@ impl RequestLimits {
             LimitedAction::NewAccount => (60 * MINUTE_NS, "new accounts in an hour"),
             LimitedAction::Enquiry => (60 * MINUTE_NS, "enquiries in an hour"),
             LimitedAction::Revocation => (60 * MINUTE_NS, "withdrawals from orders in an hour"),
-            LimitedAction::RestockRequest => (60 * MINUTE_NS, "requests for sold-out products in an hour"),
+            LimitedAction::RestockRequest => (60 * MINUTE_NS, "requests for e-mails in an hour"),
             LimitedAction::SmsCode => (60 * MINUTE_NS, "codes by SMS in an hour"),
             LimitedAction::RateCall => (60 * MINUTE_NS, "requests for fees and tax rates in an hour"),
             LimitedAction::VatCheck => (60 * MINUTE_NS, "checks of VAT ids in an hour"),

@@ -216,6 +216,17 @@ impl TokenKeys {
         self.keyring.verify(|key| open(&key.secret(purpose, 0), text).filter(|_| key.retired_index().is_none()))
     }
 
+    /// Returns the token of a link that names an id, and opens neither an account nor an order.
+    pub fn link_token(&self, purpose: &str, id: Uid) -> String {
+        seal(&self.secret(purpose, 0), id.0.to_be_bytes().to_vec())
+    }
+
+    /// Returns the id in a [`Self::link_token`], also after its key was retired.
+    pub fn linked_id(&self, purpose: &str, token: &str) -> Option<Uid> {
+        let bytes = self.keyring.verify(|key| open(&key.secret(purpose, 0), token))?;
+        Some(Uid(u128::from_be_bytes(bytes.try_into().ok()?)))
+    }
+
     /// Returns a keyed hash that survives every change of the keyring. It must not give access,
     /// because its key may have been stolen.
     pub fn mark(&self, purpose: &str, number: u128) -> [u8; 32] {

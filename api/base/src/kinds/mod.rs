@@ -7,6 +7,7 @@ mod channel;
 mod enquiry;
 mod export;
 mod keyring;
+mod newsletter;
 mod notification;
 mod parked_delivery;
 mod price_history;
@@ -33,6 +34,7 @@ pub use self::{
     enquiry::{Enquiry, EnquiryAction},
     export::Export,
     keyring::{KeyStage, KeyringKey, KeyringState, SecretCipher},
+    newsletter::NewsletterSettings,
     notification::{Addressee, Notification, NotificationAction, NotificationStatus, OpsProblem},
     parked_delivery::{ParkedDelivery, ParkedStatus, WaitingEvent},
     price_history::{MistakenPrice, PriceCursor, PriceHistory, SkuHistory},
@@ -66,6 +68,7 @@ pub(crate) static KINDS: &[DocumentRules] = &[
     DocumentRules::of::<NotificationTemplate>(),
     DocumentRules::of::<MessageRecipient>(),
     DocumentRules::of::<RestockRequest>(),
+    DocumentRules::of::<NewsletterSettings>(),
     DocumentRules::of::<Enquiry>(),
     DocumentRules::of::<SmsChallenge>(),
     DocumentRules::of::<Roster>(),

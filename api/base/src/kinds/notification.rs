@@ -342,6 +342,7 @@ impl DocumentBody for Notification {
             ("scene=revocation.declined", TERMS_LEVEL),
             ("scene=gift_card.issued", TERMS_LEVEL),
             ("scene=stock.confirm", TERMS_LEVEL),
+            ("scene=newsletter.confirm", TERMS_LEVEL),
             ("scene=invoice.issued", TERMS_LEVEL),
             ("scene=order.vat_kept", TERMS_LEVEL),
             ("scene=automation.buyer", TERMS_LEVEL),

@@ -92,6 +92,8 @@ pub enum Scene {
     PaymentLink,
     #[serde(rename = "stock.confirm")]
     StockConfirm,
+    #[serde(rename = "newsletter.confirm")]
+    NewsletterConfirm,
     #[serde(rename = "revocation.received")]
     RevocationReceived,
     #[serde(rename = "revocation.declined")]
@@ -107,7 +109,7 @@ pub enum Scene {
 }
 
 impl Scene {
-    pub const ALL: [Self; 37] = [
+    pub const ALL: [Self; 38] = [
         Self::OrderConfirmed,
         Self::OrderBankDetails,
         Self::OrderReminder,
@@ -139,6 +141,7 @@ impl Scene {
         Self::OrderLink,
         Self::PaymentLink,
         Self::StockConfirm,
+        Self::NewsletterConfirm,
         Self::RevocationReceived,
         Self::RevocationDeclined,
         Self::GiftCardIssued,
@@ -181,6 +184,7 @@ impl Scene {
             Self::OrderLink => "order.link",
             Self::PaymentLink => "order.payment_link",
             Self::StockConfirm => "stock.confirm",
+            Self::NewsletterConfirm => "newsletter.confirm",
             Self::RevocationReceived => "revocation.received",
             Self::RevocationDeclined => "revocation.declined",
             Self::GiftCardIssued => "gift_card.issued",
@@ -203,6 +207,7 @@ impl Scene {
                 | Self::GiftCardIssued
                 | Self::AftersaleRequested
                 | Self::StockConfirm
+                | Self::NewsletterConfirm
                 | Self::InvoiceIssued
                 | Self::VatKept
                 | Self::AutomationBuyer
@@ -273,6 +278,7 @@ impl Scene {
             | Self::GiftCardIssued
             | Self::RevocationReceived
             | Self::RevocationDeclined
+            | Self::NewsletterConfirm
             | Self::StockConfirm => Audience::Mailbox,
             Self::SignInCode => Audience::Phone,
         }

@@ -62,7 +62,7 @@ pub fn scene_variables(scene: Scene) -> Vec<&'static str> {
         Scene::OrderLink => (true, &["name"]),
         Scene::PaymentLink => (true, &["name", "amount", "deadline"]),
         Scene::RevocationReceived | Scene::RevocationDeclined => (false, &[]),
-        Scene::StockConfirm => (false, &[]),
+        Scene::StockConfirm | Scene::NewsletterConfirm => (false, &[]),
         Scene::GiftCardIssued => (false, &["code", "amount", "deadline"]),
         Scene::SignInCode => (false, &["code"]),
         Scene::StockBack => (false, &["name", "product"]),

@@ -20,6 +20,7 @@ mod mail_links;
 mod mail_rate;
 mod message_outages;
 mod new_guests;
+mod newsletter;
 mod notifications;
 mod notified_scenes;
 mod overload;

@@ -116,7 +116,7 @@ impl<'a> Marked<'a> {
 }
 
 /// Returns the rows of all keyspaces that have one of the marks. Also checks digest and audit chain.
-fn rows_with(bench: &Bench, marks: &[&[u8]]) -> Vec<String> {
+pub(super) fn rows_with(bench: &Bench, marks: &[&[u8]]) -> Vec<String> {
     let view = bench.state.shop.cluster().rows().view().unwrap();
     let (mut found, mut digest) = (Vec::new(), 0_u128);
     for keyspace in view.keyspaces() {
@@ -158,7 +158,7 @@ async fn erase_with_interruptions(ada: &mut Marked<'_>) {
     assert!(runs > 1);
 }
 
-async fn import_customers(bench: &Bench, rows: &str) -> Value {
+pub(super) async fn import_customers(bench: &Bench, rows: &str) -> Value {
     bench
         .import("", format!("First Name,Last Name,Email,Accepts Email Marketing,Total Spent,Total Orders\n{rows}"))
         .await

@@ -23,7 +23,7 @@ const MAILS: &str = "/api/v2/notifications?scene=stock.back&limit=200";
 const ADA: &str = "ada@example.com";
 const TOKEN: &str = "a token that Ada chose";
 
-async fn set_address(bench: &Bench) {
+pub(super) async fn set_address(bench: &Bench) {
     let settings = json!({"public_url": "https://shop.example", "language": "en", "further_languages": ["de"]});
     bench.write(change("/api/v2/settings", settings).header("if-match", "*")).await.expect(200);
 }

@@ -4,9 +4,10 @@ use agora_actors::ReadView;
 use agora_api_base::{
     kinds::{Notification, Scene},
     response::problem::ApiResult,
+    shared::buyers::mail_consent::MailConsent,
 };
 use agora_domain::{
-    DocumentEvent, Uid,
+    AccountId, DocumentEvent, Uid,
     automations::{AutomationAction, AutomationRun},
     buyers::Customer,
     document::{DocumentId, state::parse_body},
@@ -47,14 +48,24 @@ pub fn messages(
     Ok(all)
 }
 
+/// Returns a buyer's decision about marketing by e-mail or SMS. Anybody can register with an address and agree.
+fn consent_of(view: &ReadView, buyer: AccountId, medium: Medium) -> ApiResult<Option<bool>> {
+    let Some(customer) = view.content::<Customer>(buyer.0)? else { return Ok(None) };
+    let Some(email) = customer.email.as_ref().filter(|_| medium == Medium::Email) else {
+        return Ok(customer.accepts_sms_marketing.filter(|_| medium == Medium::Sms));
+    };
+
+    let consent = MailConsent::of(view, email)?;
+    if consent.is_declined() || consent.is_confirmed() {
+        return Ok(Some(consent.is_confirmed()));
+    }
+    Ok(customer.accepts_marketing.filter(|accepts| !accepts || customer.is_known_to_shop() || customer.is_guest()))
+}
+
 /// Whether a message offers a coupon through a medium in which its buyer has declined marketing.
 pub fn is_declined_offer(view: &ReadView, message: &Notification) -> ApiResult<bool> {
     let Some(buyer) = message.customer_id.filter(|_| message.scene == Scene::AutomationBuyer) else { return Ok(false) };
-    let consent = view.content::<Customer>(buyer.0)?.and_then(|customer| match message.medium {
-        Medium::Email => customer.accepts_marketing,
-        Medium::Sms => customer.accepts_sms_marketing,
-        _ => None,
-    });
+    let consent = consent_of(view, buyer, message.medium)?;
 
     let id = message.about_id.as_deref().and_then(|id| DocumentId::<AutomationRun>::parse_prefixed(id).ok());
     let Some(id) = id.filter(|_| consent == Some(false)) else { return Ok(false) };

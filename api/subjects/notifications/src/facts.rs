@@ -33,6 +33,7 @@ use crate::{
     demands::{awaits_transfer, can_demand},
     gift_cards,
     invoices::with_invoice,
+    newsletter,
     recipients::{customer_of, staff_of},
     remarks::{account_request, remarks},
     restock,
@@ -155,6 +156,7 @@ pub fn facts(
             consumers::receipt_facts(view, message, order.as_ref(), language, facts)?
         }
         Scene::StockConfirm => restock::confirmation::variables(api, message, language.id),
+        Scene::NewsletterConfirm => newsletter::sign_up::variables(api, view, message, language.id)?,
         Scene::StockBack => restock::mail::variables(view, message, language.id)?,
         Scene::CommissionCredited => match about::<AgentBalance>(view, message)? {
             Some(balance) => credits::facts(view, message, &balance, to_portal(facts, language, "#commissions"))?,

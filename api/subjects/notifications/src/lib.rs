@@ -16,6 +16,7 @@ mod invoices;
 mod jobs;
 mod log;
 mod missed;
+mod newsletter;
 mod recipients;
 mod remarks;
 mod resend;
@@ -45,12 +46,21 @@ const CHAPTER: Chapter = Chapter {
         ("notifications", "Notifications", "The log of the messages to buyers and staff."),
         ("notification-channels", "Notification channels", "The services that deliver messages, and their scenes."),
         ("notification-templates", "Notification templates", "The texts of messages, in each language."),
+        ("subscribers", "Newsletter", "The addresses that have agreed to offers, with the proof of it."),
     ],
 };
 
 fn endpoints() -> Vec<Endpoint> {
     let restock =
         [restock::routes::endpoints(), restock::demand::endpoints(), restock::unsubscribe::endpoints()].concat();
-    [log::endpoints(), resend::endpoints(), inbox::endpoints(), channels::endpoints(), templates::endpoints(), restock]
-        .concat()
+    [
+        log::endpoints(),
+        newsletter::endpoints(),
+        resend::endpoints(),
+        inbox::endpoints(),
+        channels::endpoints(),
+        templates::endpoints(),
+        restock,
+    ]
+    .concat()
 }

@@ -29,6 +29,7 @@ use agora_api_base::{
         text::Text,
         time::Time,
     },
+    shared::buyers::mail_consent::follow_refusal,
     shared::{
         account_kind::{ACCOUNT_KINDS, account_kind},
         settings::settings_in,
@@ -420,6 +421,9 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
     let action = check.done(Some(action))?;
     customer_fields::check_change(&call, Some(id.0), &fields).await?;
     let written = perform(&call, id, &action, &action).await?;
+    if given.accepts_marketing.0 == Some(false) {
+        follow_refusal(&call, id, &written).await?;
+    }
     show_changed(&call, id, &written).await
 }
 

@@ -69,7 +69,7 @@ pub fn check_not_disabled(view: &ReadView, email: &str) -> ApiResult<()> {
     Ok(())
 }
 
-fn customer_with(view: &ReadView, registration: Registration, email: &str) -> ApiResult<Option<Customer>> {
+pub(super) fn customer_with(view: &ReadView, registration: Registration, email: &str) -> ApiResult<Option<Customer>> {
     let document = view.document_by_code::<Customer>(&registration.code(email))?;
     document.map(|document| document.read().map_err(Problem::storage)).transpose()
 }

@@ -5,6 +5,7 @@ mod checks;
 mod consent;
 pub mod invite_codes;
 pub mod language;
+pub mod mail_consent;
 mod names;
 
 pub use checks::check_buyer_email;

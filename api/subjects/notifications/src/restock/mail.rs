@@ -3,7 +3,6 @@
 use agora_actors::ReadView;
 use agora_api_base::{
     kinds::{Notification, RestockAction, RestockRequest, RestockStatus},
-    request::seal::{number, open, seal},
     response::problem::ApiResult,
     state::ApiState,
 };
@@ -66,15 +65,10 @@ pub fn stop_link(api: &ApiState, address: &str, language: ShopLanguage) -> Strin
 }
 
 pub(super) fn stop_token(api: &ApiState, address: &str) -> String {
-    seal(&api.tokens.secret(TOKEN_PURPOSE, 0), Customer::mailbox_id(address).0.to_be_bytes().to_vec())
+    api.tokens.link_token(TOKEN_PURPOSE, Customer::mailbox_id(address))
 }
 
 /// Returns the mailbox of the token in a [`stop_link`].
 pub(super) fn mailbox_in(api: &ApiState, token: &str) -> Option<Uid> {
-    let bytes = api
-        .config
-        .keyring
-        .verify(|key| open(&key.secret(TOKEN_PURPOSE, 0), token))
-        .filter(|bytes| bytes.len() == 16)?;
-    Some(Uid(number::<16>(&bytes, 0)))
+    api.tokens.linked_id(TOKEN_PURPOSE, token)
 }

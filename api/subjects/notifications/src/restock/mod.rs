@@ -7,5 +7,5 @@ pub mod demand;
 pub mod job;
 pub mod mail;
 pub mod routes;
-mod rows;
+pub mod rows;
 pub mod unsubscribe;

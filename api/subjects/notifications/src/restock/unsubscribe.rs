@@ -41,12 +41,12 @@ pub fn endpoints() -> Vec<Endpoint> {
 }
 
 #[derive(Serialize, JsonSchema)]
-struct UnsubscribePage {
+pub struct UnsubscribePage {
     /// The path to which the header `Refresh` leads.
     page: String,
 }
 
-fn parameter(name: &str) -> Option<Value> {
+pub fn parameter(name: &str) -> Option<Value> {
     (name == "token").then(|| about(string(), "The token in the header `List-Unsubscribe` of an e-mail."))
 }
 
@@ -71,7 +71,10 @@ async fn unsubscribe(call: Call) -> ApiResult<Reply> {
 
 async fn open(call: Call) -> ApiResult<Reply> {
     let (token, _) = token_of(&call)?;
-    let page = format!("/account#stop={token}");
+    Ok(lead_to(format!("/account#stop={token}")))
+}
+
+pub fn lead_to(page: String) -> Reply {
     let refresh = format!("0; url={page}");
-    Ok(Reply::json(Success::Ok, &UnsubscribePage { page }).with_header(REFRESH, &refresh))
+    Reply::json(Success::Ok, &UnsubscribePage { page }).with_header(REFRESH, &refresh)
 }

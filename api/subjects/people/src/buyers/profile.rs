@@ -11,6 +11,7 @@ use agora_api_base::{
         reply::Reply,
         text::Text,
     },
+    shared::buyers::mail_consent::{MailConsent, follow_refusal},
 };
 use agora_domain::{
     AccountId,
@@ -112,6 +113,11 @@ impl ProfileView {
         let rules = call.api.shop.rules()?;
         let level = view.customer_level(&rules, account.id)?;
         let defined = rules.levels.levels.iter().find(|known| Some(&known.code) == level.as_ref());
+
+        // Anybody can register with an address, and must not learn what its owner has decided.
+        let verified = customer.email.as_deref().filter(|_| customer.email_verified);
+        let consent = verified.map(|email| MailConsent::of(view, email)).transpose()?;
+        let is_subscribed = consent.filter(|one| one.subscriber.is_some()).map(|one| one.is_subscribed());
         let mut next_level = rules.levels.next_after(growth).filter(|_| customer.level.is_none()).cloned();
         if let Some(next) = &mut next_level {
             next.name = call.shown_name(&next.name)?;
@@ -129,7 +135,7 @@ impl ProfileView {
             name: customer.name.unwrap_or(account.name),
             phone: customer.phone,
             language: customer.language,
-            accepts_marketing: customer.accepts_marketing,
+            accepts_marketing: is_subscribed.or(customer.accepts_marketing),
             accepts_sms_marketing: customer.accepts_sms_marketing,
             agent_id: customer.agent_id,
             level_name: defined
@@ -175,6 +181,10 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
     customer_fields::check_change(&call, Some(call.caller.person()?), &fields).await?;
     let view = call.api.shop.read_local()?;
     let written = change::<Customer>(&call, call.caller.person()?.into(), None, operation).await?;
-    let body = ProfileView::new(&call, &view, written_document(&written)?.read()?)?;
+    let mut body = ProfileView::new(&call, &view, written_document(&written)?.read()?)?;
+    if given.accepts_marketing.0 == Some(false) {
+        follow_refusal(&call, body.id.0, &written).await?;
+        body.accepts_marketing = Some(false);
+    }
     Ok(Reply::json(Success::Ok, &body).written(written.index, written.replayed))
 }

@@ -25,7 +25,10 @@ use agora_domain::{
     aftersales::{Aftersale, OrderRevocation},
     agents::{AgentDelivery, Withdrawal},
     annotation::AnnotatedKind,
-    buyers::{Cart, Customer, CustomerIdentity, CustomerSession, ExceptionConsent, PastOrder, PastOrderList, VatCheck},
+    buyers::{
+        Cart, Customer, CustomerIdentity, CustomerSession, ExceptionConsent, PastOrder, PastOrderList, Subscriber,
+        VatCheck,
+    },
     document::{DocumentBody, ListKey},
     fields::{FieldOwner, OwnField},
     fields::{OrderFields, printed},
@@ -160,6 +163,7 @@ impl ExportReader<'_> {
         if let Some(email) = customer.email.as_ref().filter(|_| customer.email_verified || self.is_for_staff) {
             let mailbox = RestockRequest::of_mailbox(Customer::mailbox_id(email));
             shown["restock_requests"] = self.list::<RestockRequest>(mailbox, "sku_id email status")?;
+            shown["newsletter"] = self.list::<Subscriber>(Subscriber::with_email(email), "status language proof")?;
             shown["enquiries"] = self.list::<Enquiry>(Enquiry::of_mailbox(email), "name email text")?;
             shown["revocations"] =
                 self.list::<OrderRevocation>(OrderRevocation::of_mailbox(email), "name stated_no items reply")?;

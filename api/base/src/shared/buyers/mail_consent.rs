@@ -1,0 +1,161 @@
+//! Whether an e-mail address may get offers, by its subscriber and its accounts.
+//!
+//! Invariant: a refusal in any of them counts. Only the reader of the mailbox can end an unsubscription.
+
+use agora_actors::{Consistency, OrderFilter, ReadView, Written};
+use agora_domain::{
+    AccountId, Command, Document, Order, OrderId, Uid,
+    buyers::{Customer, Registration, Subscriber, SubscriberStatus},
+    document::{DocumentBody, DocumentOperation, DocumentRequest, TERMS_LEVEL},
+    people::email_key,
+    shop::ShopLanguage,
+};
+use serde_json::json;
+
+use super::cart_access::customer_with;
+use crate::{
+    access::{identity::read, mail_links::sends_mail},
+    documents::json_text,
+    endpoint::Call,
+    kinds::NewsletterSettings,
+    response::problem::{ApiResult, Code, Problem, WasApplied},
+    state::ApiState,
+};
+
+/// Maximum number of orders that are read of one account.
+const ORDERS_MAX: usize = 10;
+
+pub struct MailConsent {
+    pub email: String,
+    pub subscriber: Option<(Document, Subscriber)>,
+    /// The registered customer and the guest with this address, as far as they exist.
+    pub accounts: Vec<Customer>,
+}
+
+impl MailConsent {
+    pub fn of(view: &ReadView, email: &str) -> ApiResult<Self> {
+        let mut consent = Self { email: email_key(email), subscriber: None, accounts: Vec::new() };
+        if let Some(document) = view.documents::<Subscriber>(Subscriber::with_email(email), None, 1)?.items.pop() {
+            let subscriber = document.read()?;
+            consent.subscriber = Some((document, subscriber));
+        }
+        for registration in [Registration::Registered, Registration::Guest] {
+            consent.accounts.extend(customer_with(view, registration, email)?);
+        }
+        Ok(consent)
+    }
+
+    /// Returns `None` if the [holder](Self::holder) was erased.
+    pub fn of_holder(view: &ReadView, id: Uid) -> ApiResult<Option<Self>> {
+        let email = match view.content::<Customer>(id)? {
+            Some(customer) => customer.email,
+            None => view.content::<Subscriber>(id)?.map(|subscriber| subscriber.email),
+        };
+        email.map(|email| Self::of(view, &email)).transpose()
+    }
+
+    pub fn language(&self) -> Option<ShopLanguage> {
+        let of_subscriber = self.subscriber.as_ref().and_then(|(_, subscriber)| subscriber.language);
+        self.accounts.iter().find_map(|account| account.language).or(of_subscriber)
+    }
+
+    pub fn is_declined(&self) -> bool {
+        self.subscriber.as_ref().is_some_and(|(_, subscriber)| subscriber.status == SubscriberStatus::Unsubscribed)
+            || self.accounts.iter().any(|account| account.accepts_marketing == Some(false))
+    }
+
+    pub fn is_subscribed(&self) -> bool {
+        self.subscriber.is_some() && !self.is_declined()
+    }
+
+    /// Whether there is consent, and the address has been proved.
+    pub fn is_confirmed(&self) -> bool {
+        let has_agreed = |account: &Customer| account.email_verified && account.accepts_marketing == Some(true);
+        !self.is_declined() && (self.subscriber.is_some() || self.accounts.iter().any(has_agreed))
+    }
+
+    /// Returns the id of a document that has the address, so that a link need not contain it.
+    pub fn holder(&self) -> Option<Uid> {
+        let subscriber = self.subscriber.as_ref().map(|(document, _)| document.id);
+        subscriber.or(self.accounts.first().map(|account| account.account_id.0))
+    }
+
+    /// Returns the first orders with this address since a time, the oldest first.
+    pub fn orders_since(&self, view: &ReadView, since_ms: i64) -> ApiResult<Vec<Order>> {
+        let start = OrderId(Uid::new(since_ms, 0, 0));
+        let mut orders = Vec::new();
+        for account in &self.accounts {
+            let filter = OrderFilter { account: Some(account.account_id), status: None };
+            orders.extend(view.orders(filter, Some(start), false, ORDERS_MAX)?.0.items);
+        }
+
+        orders.sort_by_key(Order::created_ms);
+        Ok(orders)
+    }
+
+    /// Stores a decision, and in the same transaction `accepts_marketing` of the accounts.
+    pub async fn store(&self, call: &Call, next: &Subscriber) -> ApiResult<()> {
+        let stored = self.subscriber.as_ref().map(|(document, _)| document);
+        let content = json_text(next);
+        let mut requests = vec![DocumentRequest {
+            kind: Subscriber::KIND.number,
+            id: stored.map(|document| document.id),
+            if_version: stored.map(|document| document.version),
+            operation: if stored.is_some() {
+                DocumentOperation::Put(content)
+            } else {
+                DocumentOperation::Create(content)
+            },
+        }];
+        let patch = json!({"accepts_marketing": next.status == SubscriberStatus::Subscribed}).to_string();
+        requests.extend(self.accounts.iter().map(|account| DocumentRequest {
+            kind: Customer::KIND.number,
+            id: Some(account.account_id.0),
+            if_version: None,
+            operation: DocumentOperation::Patch(patch.clone()),
+        }));
+
+        match call.write_once(Command::Documents(requests)).await {
+            Err(problem) if matches!(problem.code, Code::VersionMismatch | Code::LimitExceeded) => {
+                Err(Problem::new(Code::Overloaded, "another request has just changed this address: repeat this one"))
+            }
+            written => written.map(drop),
+        }
+    }
+
+    pub async fn unsubscribe(&self, call: &Call) -> ApiResult<()> {
+        let status = SubscriberStatus::Unsubscribed;
+        let next = match &self.subscriber {
+            Some((_, stored)) if stored.status == status => return Ok(()),
+            Some((_, stored)) => Subscriber { status, ..stored.clone() },
+            None => Subscriber { email: self.email.clone(), status, language: None, proof: None },
+        };
+        self.store(call, &next).await
+    }
+}
+
+/// Ends the subscription of an account that has just declined offers. Otherwise it would count again
+/// when the account gets another address.
+pub async fn follow_refusal(call: &Call, account: AccountId, written: &Written) -> ApiResult<()> {
+    if call.require_level(TERMS_LEVEL).is_err() {
+        return Ok(());
+    }
+
+    let follow = async {
+        let view = read(&call.api, Consistency::Local, Some(written.index)).await?;
+        let Some(email) = view.content::<Customer>(account.0)?.and_then(|customer| customer.email) else {
+            return Ok(());
+        };
+        let consent = MailConsent::of(&view, &email)?;
+        if consent.subscriber.is_some() && consent.is_declined() {
+            consent.unsubscribe(call).await?;
+        }
+        ApiResult::Ok(())
+    };
+    follow.await.map_err(|problem| Box::new(Problem { applied: WasApplied::Unknown, ..*problem }))
+}
+
+pub fn offers_newsletter(api: &ApiState, view: &ReadView) -> ApiResult<bool> {
+    let settings = view.content::<NewsletterSettings>(NewsletterSettings::KIND.only_id())?;
+    Ok(settings.is_some_and(|settings| settings.enabled) && sends_mail(api, view)?)
+}
