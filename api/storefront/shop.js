@@ -159,6 +159,12 @@ document.addEventListener('click', event => {
   if (link) link.hash = location.hash;
 });
 
+find('form.newsletter')?.addEventListener('submit', async (/** @type {SubmitEvent} */ event) => {
+  event.preventDefault();
+  const form = /** @type {HTMLFormElement} */ (event.target);
+  (await loadModule('newsletter-form')).submit(form);
+});
+
 // An open menu closes after a click elsewhere, and with Escape.
 document.addEventListener('click', event => {
   const menu = find('.own-menu [open]');

@@ -18,20 +18,20 @@ export const pageFilters = names => () =>
 
 /**
  * @param {{ table: 'products' | 'stock' | 'prices' | 'redirects' | 'orders' | 'past-orders' | 'customers' | 'payments' | 'receipts' | 'refunds' | 'ledger'
- *   | 'invoices' | 'invoice-pdfs' | 'fapiao-requests', label?: string, query?: () => Record<string, string> }} props
- * `query`: filters, for the tables that have some.
+ *   | 'invoices' | 'invoice-pdfs' | 'fapiao-requests' | 'subscribers', name?: string, label?: string, query?: () => Record<string, string> }} props
+ * `query`: filters, for the tables that have some. `name`: that of the file.
  */
-export function Export({ table, label = t('Export'), query = () => ({}) }) {
+export function Export({ table, name = table, label = t('Export'), query = () => ({}) }) {
   const [busy, setBusy] = useState(false);
   const run = async () => {
     setBusy(true);
     try {
       // A workbook keeps leading zeros of codes, which spreadsheets remove from CSV.
-      const format = table === 'invoice-pdfs' ? undefined : 'xlsx';
+      const format = table === 'invoice-pdfs' ? undefined : (query().format ?? 'xlsx');
       const { headers, body } = await get(`/exports/${table}`, { ...query(), format });
       // The server's name has the time of a past state.
       const named = query().as_of && /filename="([^"]+)"/.exec(headers.get('content-disposition') ?? '')?.[1];
-      download(body, named || `${table}-${today()}.${format ?? 'zip'}`);
+      download(body, named || `${name}-${today()}.${format ?? 'zip'}`);
     } catch (error) {
       toast(/** @type {any} */ (error).words ?? t('Can’t reach the server'));
     } finally {

@@ -17,6 +17,7 @@ import { Identities } from './identities.js';
 import { acceptInvite } from './invitation.js';
 import { mailPage } from './mail-links.js';
 import { memory } from './memory.js';
+import { hasNewsletter, signUp } from './newsletter-form.js';
 import { Messages, countUnread, unread } from './messages.js';
 import { statusOf } from './order-status.js';
 import { ERASED_HASH, Erased, OwnData } from './own-data.js';
@@ -129,7 +130,10 @@ function Profile() {
     const { name, phone } = details.values;
     customer.value = await send('PATCH', '/me/profile', { name: name.trim(), phone: phone.trim(), fields, ...consents });
     setConsents({});
-    setDone('details');
+
+    const isConfirmed = customer.value.email_verified && customer.value.accepts_marketing;
+    const needsLink = consents.accepts_marketing && !isConfirmed && hasNewsletter();
+    setDone(needsLink ? await signUp(email) : 'details');
   };
   const change = async () => {
     setDone('');
@@ -147,6 +151,8 @@ function Profile() {
       ${email && html`<${Check} label=${t('Send me offers by e-mail')} ...${consent('accepts_marketing')} />`}
       <${Check} label=${t('Send me offers by SMS')} ...${consent('accepts_sms_marketing')} />
       <${Failure} of=${details.problem} />
+      ${done === 'sent' && html`<${Notice} text=${t('If you are not subscribed yet, open the link in our e-mail to confirm.')} />`}
+      ${['failed', 'invalid'].includes(done) && html`<${Notice} tone="bad" text=${t('That didn’t work. Please try again later.')} />`}
       ${done === 'details' && html`<${Notice} tone="good" text=${t('Saved')} />`}
       <div>
         <button class="btn" aria-busy=${details.isBusy}>

@@ -22,6 +22,7 @@ import { InvitedBy } from './invitation.js';
 import { LeftOver } from './left-over.js';
 import { useConsent } from './legal.js';
 import { memory } from './memory.js';
+import { hasNewsletter, signUp } from './newsletter-form.js';
 import { Countdown, EmptyCart, Failure, Loaded, Notice, link, starter } from './page.js';
 import { flashSalesIn, paymentChoice, paymentMethod, slowTransferText } from './payment.js';
 import { isLikeTransfer } from './scenes.js';
@@ -124,6 +125,13 @@ function Contact({ form }) {
   return html`
     <div class="stack" data-gap="s">
       <${Text} label=${t('E-mail')} type="email" autocomplete="email" required onChange=${price} ...${form.field('email')} />
+      ${hasNewsletter() && html`
+        <${Check}
+          label=${t('Send me offers by e-mail')}
+          value=${!!form.values.subscribes}
+          onInput=${(/** @type {boolean} */ isTicked) => form.set({ subscribes: isTicked ? 'yes' : '' })}
+        />
+      `}
       <p class="small dim line">
         ${t('Have an account?')}
         <${SignInLink} />
@@ -272,6 +280,7 @@ function Checkout({
     const no = await checkOutInQueues(details, setAdmittedAt)
       .catch(entered.reject)
       .catch(problem => reopen(form, address, problem));
+    if (values.subscribes && !customer.value) signUp(values.email);
     await cards.pay(no, payment?.id);
     // A full address book must not hide the order.
     if (hasAddress && customer.value && !chosen && savesAddress) await send('POST', '/me/addresses', { address }).catch(() => {});

@@ -1,5 +1,5 @@
 // The pages below `/account#…` that request a link by e-mail, and those that such links open. Opening one
-// changes nothing until a button is pressed, because mail scanners open links too.
+// changes no account or consent until a button is pressed, because mail scanners open links too.
 
 import { Check, Text } from '../../console/components/fields.js';
 import { money, time } from '../../console/lib/format.js';
@@ -171,18 +171,19 @@ const FoundOrders = ({ token }) => html`
   <//>
 `;
 
-/** @param {{ token: string, action: 'confirm' | 'withdraw', label: string, done: string }} props */
-function RestockLink({ token, action, label, done }) {
+/** @param {{ title: string, path: string, token: string, note?: string, label: string, done: string, expired: string }} props */
+function OneButton({ title, path, token, note, label, done, expired }) {
   const [isDone, setDone] = useState(false);
   const { isBusy, problem, on } = useAction();
-  const act = () => calculate(`/stock/requests/${action}`, { token }).then(() => setDone(true));
+  const act = () => calculate(path, { token }).then(() => setDone(true));
   return html`
-    <${Frame} title=${t('Back-in-stock e-mails')}>
+    <${Frame} title=${title}>
       ${isDone ? html`
         <${Notice} tone="good" text=${done} />
       ` : problem?.status === 410 ? html`
-        <${Notice} tone="bad" text=${t('This request has expired. Make it again on the product’s page.')} />
+        <${Notice} tone="bad" text=${expired} />
       ` : html`
+        ${note && html`<p class="dim">${note}</p>`}
         <${Failure} of=${problem} />
         <button class="btn" data-kind="main" data-size="l" aria-busy=${isBusy} onClick=${on(act)}>
           ${label}
@@ -191,6 +192,21 @@ function RestockLink({ token, action, label, done }) {
     <//>
   `;
 }
+
+/** @param {{ token: string, action: 'confirm' | 'withdraw', label: string, done: string }} props */
+const RestockLink = ({ action, ...more }) => html`
+  <${OneButton}
+    title=${t('Back-in-stock e-mails')}
+    path=${`/stock/requests/${action}`}
+    expired=${t('This request has expired. Make it again on the product’s page.')}
+    ...${more}
+  />
+`;
+
+/** @param {{ token: string, path: string, note?: string, label: string, done: string }} props */
+const NewsletterLink = props => html`
+  <${OneButton} title=${t('Newsletter')} expired=${t('This link has expired or was already used.')} ...${props} />
+`;
 
 /** Returns the page of a fragment, or nothing if it is none of these. @param {string} fragment */
 export function mailPage(fragment) {
@@ -240,6 +256,27 @@ export function mailPage(fragment) {
           action="confirm"
           label=${t('Tell me when it is back')}
           done=${t('Confirmed. We’ll write to you when it is back.')}
+        />
+      `;
+    case '#subscribe':
+      return html`
+        <${NewsletterLink}
+          key=${token}
+          token=${token}
+          path="/subscribers/confirm"
+          note=${t('News, offers and reminders of your cart. Unsubscribe at any time.')}
+          label=${t('Confirm my subscription')}
+          done=${t('Thank you. You are subscribed.')}
+        />
+      `;
+    case '#unsubscribe':
+      return html`
+        <${NewsletterLink}
+          key=${token}
+          token=${token}
+          path=${`/subscribers/unsubscribe?token=${token}`}
+          label=${t('Unsubscribe')}
+          done=${t('We’ll send you no more offers or reminders.')}
         />
       `;
     case '#guest':

@@ -238,6 +238,8 @@ export const names = () =>
     'notifications.notification.failed': t('Notification failed'),
     'notifications.notification.dropped': t('Notification dropped'),
     ...edits('notifications.recipient', t('Inbox and consents')),
+    ...edits('buyers.subscriber', t('Subscriber')),
+    ...edits('shop.newsletter_settings', t('Newsletter')),
     ...edits('catalog.product_feed', t('Product feed')),
     ...edits('notifications.restock_request', t('Back-in-stock request')),
     'notifications.restock_request.confirmed': t('Back-in-stock request confirmed'),

@@ -46,6 +46,7 @@ export const scenesByAudience = () => ({
     'order.payment_link': [t('Link to pay'), t('Staff send a buyer the link to pay an order.')],
     'revocation.received': [t('Withdrawal from an order'), t('A consumer withdraws, and gets this receipt.')],
     'revocation.declined': [t('Reply to a withdrawal'), t('Staff close a consumer’s withdrawal, and say why.')],
+    'newsletter.confirm': [t('Confirmation of a subscription'), t('Somebody signs up for the newsletter.')],
     'stock.confirm': [t('Confirmation of a back-in-stock request'), t('Somebody asks to hear when a product is back.')],
   },
   PHONE: {

@@ -19,6 +19,8 @@ const links = () => [
   ['guest_orders', t('Orders of a guest'), '/orders#{token}'],
   ['restock_confirm', t('Confirm a stock reminder'), '/notify#{token}'],
   ['restock_stop', t('Stop stock reminders'), '/stop#{token}'],
+  ['subscribe', t('Confirmation of a subscription'), '/subscribe#{token}'],
+  ['unsubscribe', t('Unsubscribe'), '/unsubscribe#{token}'],
   ['agent', t('Agent portal'), '/agent'],
 ];
 
