@@ -110,7 +110,7 @@ pub use quote::{
     TrialFindings, VariantOffer, extras_of, purchase_of, shown_prices,
 };
 pub use rate_cache::RateCache;
-pub use read::{CaseError, FeedItem, FeedSlice, Movement, OrderFilter, ReadView, RowPage, StoredEntity};
+pub use read::{CartPosition, CaseError, FeedItem, FeedSlice, Movement, OrderFilter, ReadView, RowPage, StoredEntity};
 pub use request::{Consistency, ReadError, WriteError, WriteRequest, Written};
 pub use rules::ShopRules;
 pub use shop::Shop;

@@ -88,6 +88,7 @@ pub use agora_apply::{
 };
 pub use audit::{AuditEvent, AuditFilter, AuditRecord, EarlierState};
 pub use books::BooksScan;
+pub use carts::CartPosition;
 pub use entities::StoredEntity;
 pub use events::{EventLookup, FoundEvents};
 pub use gift_cards::StoredGiftCard;

@@ -9,9 +9,11 @@ use agora_domain::{
 use agora_storage::Result;
 
 use super::{
+    cart::CartQuote,
     judge::{Judge, JudgedCart},
     supply::Supply,
     trial::{TrialFindings, try_orders},
+    verdicts::priced_cart,
 };
 use crate::{
     conditions::{ConditionPlace, VariableSource},
@@ -112,6 +114,20 @@ impl Supply<'_> {
 }
 
 impl ReadView {
+    /// Whether the condition of an automation is certainly true for a line of a cart.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn cart_meets(&self, rules: &ShopRules, source: &str, cart: &CartQuote, now_ms: i64) -> Result<bool> {
+        let Some(quote) = &cart.quote else { return Ok(false) };
+        Supply::of_view(self, rules, |supply| {
+            let judge = Judge::of_purchase(supply, &cart.purchase, now_ms);
+            let lines =
+                judge.selects(&rules.conditions.get(source), &priced_cart(&quote.priced, quote.address.as_ref()));
+            judge.finish().map(|()| lines.contains(&true))
+        })
+    }
+
     /// Finds the newest orders with these ids on which an automation would have had an effect.
     ///
     /// # Errors

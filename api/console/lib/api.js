@@ -261,7 +261,7 @@ const shown = new Set();
 /** Interval between checks whether the page's own requests have ended, in ms. */
 const IDLE_MS = 200;
 /** Reports that are too much work to repeat for every order. */
-const COSTLY = /^\/(reports\/(losses|discounts|drill|tax-|untaxed)|files\/unused|product-feeds\/)/;
+const COSTLY = /^\/(reports\/(losses|discounts|drill|tax-|untaxed)|files\/unused|product-feeds\/|cart-reminders)/;
 
 /** Brings the page up to a log index, or with 0 to the present. Returns whether that has succeeded. @param {number} index */
 export async function catchUp(index) {

@@ -8,10 +8,11 @@ import { tidy } from '../components/edit.js';
 import { Select, Text } from '../components/fields.js';
 import { Card } from '../components/page.js';
 import { RulePage } from '../components/rule.js';
+import { RecoveredSales, ReminderCard } from './automations/carts.js';
 import { Obstacle, RunsCard } from './automations/runs.js';
 import { StepsCard } from './automations/steps.js';
 import { templates } from './automations/templates.js';
-import { triggers } from './automations/words.js';
+import { CART_TRIGGER, triggers } from './automations/words.js';
 import { rowFault } from './conditions/clauses.js';
 import { ConditionEditor, useClauses } from './conditions/editor.js';
 import { PagedTrial } from './conditions/trial.js';
@@ -44,6 +45,10 @@ function Form({ rule, values, field, set, locked }) {
   }, []);
 
   const { trigger, condition, steps } = values;
+  const isAboutCarts = trigger === CART_TRIGGER;
+  /** @param {string} next */
+  const choose = next => set({ trigger: next, steps: next === CART_TRIGGER ? templates().cart.automation.steps : steps });
+
   const conditions = [values, ...steps].flatMap(one => one.condition ?? []);
   const { clauses } = useClauses('AUTOMATION', conditions.length > 0);
   const mistake = conditions.map(one => rowFault(one, clauses)).find(Boolean);
@@ -62,15 +67,21 @@ function Form({ rule, values, field, set, locked }) {
             <${Select}
               ...${field('trigger', t('Starts when'))}
               options=${Object.entries(triggers())}
-              help=${t('It runs at most once for each order.')}
+              onInput=${choose}
+              help=${
+                isAboutCarts
+                  ? t('A cart gets one reminder, and an address at most one a week.')
+                  : t('It runs at most once for each order.')
+              }
             />
             <${ConditionEditor} place="AUTOMATION" ...${field('condition', t('Only if'))} />
           </div>
         <//>
-        <${StepsCard} field=${field} />
+        ${isAboutCarts ? html`<${ReminderCard} field=${field} />` : html`<${StepsCard} field=${field} />`}
       </fieldset>
       <aside class="stack">
-        ${steps.length > 0 && html`
+        ${isAboutCarts && html`<${RecoveredSales} />`}
+        ${!isAboutCarts && steps.length > 0 && html`
           <${Card} title=${t('What it would have done')}>
             <div class="stack">
               <p class="small dim">${t('Finds the orders on which it would have acted. Nothing is changed.')}</p>

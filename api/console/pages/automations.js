@@ -11,7 +11,7 @@ import { NewRule, RuleBadge } from '../components/rule.js';
 import { Empty } from '../components/state.js';
 import { RunsCard } from './automations/runs.js';
 import { templates } from './automations/templates.js';
-import { actions, reasons, stepText, triggers } from './automations/words.js';
+import { actions, obstacleText, stepText, triggers } from './automations/words.js';
 
 /** @param {import('../types').ListedAutomation} one */
 const row = one => html`
@@ -23,7 +23,7 @@ const row = one => html`
       <p class="small dim">
         ${[triggers()[one.trigger], one.condition && actions().CHECK.name, ...one.steps.map(stepText)].filter(Boolean).join(' → ')}
       </p>
-      ${one.obstacle && html`<p class="small bad">${reasons()[one.obstacle]}</p>`}
+      ${one.obstacle && html`<p class="small bad">${obstacleText(one)}</p>`}
     </div>
     <span class="push">
       ${one.obstacle ? html`

@@ -162,3 +162,46 @@ test('an invited member of staff chooses a password, and the link works once', a
   await see('The link has expired');
   expectFailures(/410/);
 });
+
+test('a visitor subscribes, returns to a cart on another device, and is unsubscribed', async running => {
+  const tea = await product();
+  const email = newEmail();
+  await visit({ ...PHONE, bypassCSP: true }, '');
+  await page.goto(home);
+  await fill('Newsletter', email);
+  await press('Subscribe');
+  await page.getByText('open the link in our e-mail to confirm').waitFor();
+  await openLink(email, 'newsletter.confirm');
+  await press('Confirm my subscription');
+  await see('Thank you. You are subscribed.');
+  await assertAccessible('a confirmed subscription');
+
+  const steps = [
+    { action: 'WAIT', duration: '1s' },
+    { action: 'MESSAGE_BUYER', title: 'Still thirsty?', text: 'It waits.' },
+  ];
+  const { id } = await api('POST', '/automations', { name: 'Quick reminder', trigger: 'cart.abandoned', steps });
+  running.after(() => api('DELETE', `/automations/${id}`, undefined, { 'if-match': '*' }));
+  await add(tea);
+  await page.goto(`${home}/checkout`);
+  await fill('E-mail', email);
+  await page.keyboard.press('Tab');
+  await mailTo(email, 'cart.reminder');
+
+  await visit({}, '');
+  await openLink(email, 'cart.reminder');
+  await page.waitForURL(url => url.pathname === '/cart');
+  await see('<i>Tea');
+
+  await visit({ bypassCSP: true });
+  await signIn();
+  await open(`/automations/${id}`);
+  await see('Carts restored');
+  await assertAccessible('a cart reminder');
+  await open('/newsletter');
+  await page.getByText(email).click();
+  await see('Text of the e-mail');
+  await assertAccessible('a subscriber');
+  await press('Unsubscribe');
+  await said('Unsubscribed');
+});

@@ -1,4 +1,4 @@
-// The steps of a product feed and of a subscriber.
+// The steps of a product feed, of a subscriber, and of that subscriber's abandoned cart.
 
 /** @typedef {import('./recorder.mjs').Recorder} Recorder */
 
@@ -25,6 +25,16 @@ export async function marketing(tour) {
   await tour.call('confirmSubscription', { token: await tokenOf(tour, 'newsletter.confirm') });
   tour.ids.subscriber_id = (await tour.call('listSubscribers', undefined, { query: { email } })).data[0].id;
   await tour.call('getSubscriber');
+
+  const steps = [
+    { action: 'WAIT', duration: '1s' },
+    { action: 'MESSAGE_BUYER', title: 'Still thirsty?', text: 'We have saved your cart.' },
+  ];
+  await tour.create('createAutomation', 'automation_id', { name: 'Carts', trigger: 'cart.abandoned', steps });
+  await tour.create('openCart', 'cart_id', { email, lines: [{ sku_id: tour.ids.sku_id, quantity: 1 }] });
+  await tour.call('restoreCart', { token: await tokenOf(tour, 'cart.reminder') });
+  tour.ids.cart_reminder_id = (await tour.call('listCartReminders')).data[0].id;
+  await tour.send('deleteAutomation');
 
   await tour.call('endSubscription', {});
   tour.describe('unsubscribeFromOffers', { query: example, file: 'one-click.txt', status: 202, response: {} });

@@ -200,6 +200,14 @@ export const addWithValues = line =>
     await add().catch(problem => (problem.code === 'QUOTE_STALE' ? add() : Promise.reject(problem)));
   });
 
+/** Adds the lines of an abandoned cart. @param {string} reminder the token of its e-mail */
+export const restoreCart = reminder =>
+  inTurn(async () => {
+    await load();
+    if (!cart.value) await create({});
+    await write('POST', '/restore', { token: reminder });
+  });
+
 /** Returns why a coupon in the cart does not apply, or nothing. @param {string} code */
 export const couponRejection = code => cart.value?.quote?.rejected.find((/** @type {any} */ one) => one.coupon_code === code);
 

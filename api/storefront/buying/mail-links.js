@@ -8,7 +8,7 @@ import { shortNumber } from '../../console/lib/orders.js';
 import { addressText } from '../../console/lib/regions.js';
 import { html, useEffect, useState } from '../../console/lib/ui.js';
 import { begin, calculate, customer, ignore, send } from './api.js';
-import { loadCart } from './cart.js';
+import { loadCart, restoreCart } from './cart.js';
 import { useForm } from './form.js';
 import { Failure, Loaded, Notice, link, useAction } from './page.js';
 import { NewPassword, SignIn } from './sign-in.js';
@@ -208,6 +208,24 @@ const NewsletterLink = props => html`
   <${OneButton} title=${t('Newsletter')} expired=${t('This link has expired or was already used.')} ...${props} />
 `;
 
+/** @param {{ token: string }} props */
+function RestoredCart({ token }) {
+  const restore = () =>
+    restoreCart(token).then(
+      () => location.replace(link('/cart')),
+      problem => (problem.status === 410 ? 'expired' : Promise.reject(problem)),
+    );
+  const expired = html`
+    <${Frame} title=${t('Cart')}>
+      <${Notice} text=${t('This cart was ordered, emptied or moved to your account.')} />
+      <a class="btn" data-kind="main" data-size="l" href=${link('/')}>
+        ${t('All products')}
+      </a>
+    <//>
+  `;
+  return html`<${Loaded} load=${restore}>${(/** @type {string | undefined} */ outcome) => outcome && expired}<//>`;
+}
+
 /** Returns the page of a fragment, or nothing if it is none of these. @param {string} fragment */
 export function mailPage(fragment) {
   const [name, token = ''] = fragment.split('=');
@@ -279,6 +297,8 @@ export function mailPage(fragment) {
           done=${t('We’ll send you no more offers or reminders.')}
         />
       `;
+    case '#cart':
+      return html`<${RestoredCart} key=${token} token=${token} />`;
     case '#guest':
       return html`<${FoundOrders} key=${token} token=${token} />`;
   }

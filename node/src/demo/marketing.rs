@@ -1,4 +1,4 @@
-//! The demo's product feeds and subscribers.
+//! The demo's product feeds, subscribers and reminder of carts.
 
 use agora_client::Client;
 use http::Method;
@@ -11,6 +11,12 @@ pub async fn create(client: &Client, brand: &str) -> anyhow::Result<()> {
         let feed = json!({"service": service, "own_brand": brand});
         client.post("/api/v2/product-feeds", &format!("demo-feed-{service}"), &feed).await?;
     }
+
+    let message =
+        json!({"action": "MESSAGE_BUYER", "title": "Still thinking it over?", "text": "We have saved your cart."});
+    let steps = [json!({"action": "WAIT", "duration": "4h"}), message];
+    let reminder = json!({"name": "Abandoned cart", "trigger": "cart.abandoned", "steps": steps});
+    client.post("/api/v2/automations", "demo-cart-reminder", &reminder).await?;
 
     client.put("/api/v2/config/newsletter", "demo-newsletter", &json!({"enabled": true})).await?;
     for name in ["dana", "emil", "fen"] {

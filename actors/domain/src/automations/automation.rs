@@ -12,11 +12,14 @@ use crate::{
     order::{Order, OrderStatus},
     people::{AuditTopic, Permission},
     pricing::{CONDITION_CHARS_MAX, CheckedRule, RuleStatus},
+    time::DAY_MS,
 };
 
 /// Maximum number of automations. The leader examines each for every change of an order.
 const AUTOMATIONS_MAX: usize = 30;
 pub(super) const STEPS_MAX: usize = 12;
+/// Maximum wait of a cart's reminder, in milliseconds. After it, a cart may lose its e-mail address.
+const CART_WAIT_MS_MAX: i64 = 2 * DAY_MS;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(inline)]
@@ -37,6 +40,8 @@ pub enum AutomationTrigger {
     Cancelled,
     #[serde(rename = "order.tagged")]
     Tagged,
+    #[serde(rename = "cart.abandoned")]
+    CartAbandoned,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -84,6 +89,17 @@ impl Automation {
         self.steps.first().is_some_and(|step| step.action == AutomationAction::Hold)
     }
 
+    pub fn is_about_carts(&self) -> bool {
+        self.trigger == AutomationTrigger::CartAbandoned
+    }
+
+    /// Returns the time in milliseconds after which an unchanged cart is abandoned, and the message about it.
+    pub fn cart_reminder(&self) -> Option<(i64, &AutomationStep)> {
+        let [wait, message] = self.steps.as_slice() else { return None };
+        let is_reminder = wait.action == AutomationAction::Wait && message.action == AutomationAction::MessageBuyer;
+        (self.is_about_carts() && is_reminder).then(|| (wait.duration_ms(), message))
+    }
+
     pub fn conditions(&self) -> impl Iterator<Item = &String> {
         self.condition.iter().chain(self.steps.iter().flat_map(|step| &step.condition))
     }
@@ -113,6 +129,7 @@ impl Automation {
             AutomationTrigger::Completed => becomes(|order| order.step_to(OrderStatus::Completed).is_some()),
             AutomationTrigger::Cancelled => becomes(|order| order.status().is_cancelled() && !order.was_shipped()),
             AutomationTrigger::Tagged => has_other_tags,
+            AutomationTrigger::CartAbandoned => false,
         }
     }
 }
@@ -127,6 +144,14 @@ impl CheckedRule for Automation {
         let mut check = Check::default();
         check.label(format_args!("/name"), &self.name, NAME_CHARS_MAX);
         check.require(!self.steps.is_empty(), "/steps", "must not be empty");
+        match self.cart_reminder() {
+            Some((wait_ms, _)) => {
+                check.require(wait_ms <= CART_WAIT_MS_MAX, "/steps/0/duration", "must be at most 2 days")
+            }
+            None => {
+                check.require(!self.is_about_carts(), "/steps", "must be one WAIT and one MESSAGE_BUYER for a cart")
+            }
+        }
 
         for (at, step) in check.list("/steps", &self.steps, STEPS_MAX) {
             step.check(&format!("/steps/{at}"), &mut check);

@@ -128,6 +128,14 @@ impl AutomationStep {
         self.duration.map_or(0, |span| i64::try_from(span.ms).unwrap_or(i64::MAX))
     }
 
+    /// Returns the title and the text of a message, for the tag of a language.
+    pub fn message_in(&self, language: &str) -> (String, String) {
+        match self.translations.get(language) {
+            Some(own) => (own.title.clone(), own.text.clone()),
+            None => (self.title.clone().unwrap_or_default(), self.text.clone().unwrap_or_default()),
+        }
+    }
+
     pub fn webhook(&self) -> Option<Uid> {
         self.webhook_id.as_ref()?.strip_prefix(WEBHOOK_PREFIX)?.parse().ok()
     }

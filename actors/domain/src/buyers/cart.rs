@@ -31,6 +31,8 @@ const EMPTY_CART_MS: i64 = 24 * 60 * 60 * 1_000;
 /// Time after its last change at which any other cart is removed, in milliseconds.
 const CART_MS: i64 = 30 * EMPTY_CART_MS;
 
+const BY_SEPARATE_ACCOUNT: u8 = 1;
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 #[schemars(inline)]
@@ -253,6 +255,21 @@ impl Cart {
         Due::timer(changed_ms.saturating_add(CART_MS))
     }
 
+    pub fn separate_of(account: AccountId) -> ListKey {
+        ListKey { list: BY_SEPARATE_ACCOUNT, value: account.0.0 }
+    }
+
+    pub fn awaits_checkout(&self) -> bool {
+        self.status == CartStatus::Open && !self.lines.is_empty()
+    }
+
+    /// Returns a guest's cart with the same lines and codes.
+    #[must_use]
+    pub fn without_buyer(self) -> Self {
+        let empty = Self::new(None, self.expires_at);
+        Self { lines: self.lines, coupon_codes: self.coupon_codes, invite_code: self.invite_code, ..empty }
+    }
+
     pub fn account(&self) -> Option<AccountId> {
         AccountId::parse_prefixed(self.user_id.as_deref()?).ok()
     }
@@ -432,7 +449,7 @@ impl DocumentBody for Cart {
     }
 
     fn list_keys(&self) -> Vec<ListKey> {
-        Vec::new()
+        Vec::from_iter(self.account().filter(|_| self.separate).map(Self::separate_of))
     }
 
     fn code(&self) -> Option<&str> {

@@ -15,7 +15,7 @@ pub struct FrontEnd {
     pub origins: Vec<String>,
     /// The addresses that replace the built-in pages in links. `home`, `account` and `agent` have no placeholder.
     /// `product` and `page` have `{slug}`, and `order` has `{order_no}` and `{token}`. `password`, `verify_email`,
-    /// `change_email`, `guest_orders`, `subscribe`, `unsubscribe`,
+    /// `change_email`, `guest_orders`, `subscribe`, `unsubscribe`, `restore_cart`,
     /// `restock_confirm` and `restock_stop` have `{token}`, which must follow a `#`.
     pub links: BTreeMap<String, String>,
 }
@@ -23,7 +23,7 @@ pub struct FrontEnd {
 impl FrontEnd {
     pub const ORIGINS_MAX: usize = 20;
     /// The name of each link, and its built-in page. The first that fits counts.
-    pub const LINKS: [(&str, &str); 14] = [
+    pub const LINKS: [(&str, &str); 15] = [
         ("home", "/"),
         ("product", "/p/{slug}"),
         ("page", "/pages/{slug}"),
@@ -36,6 +36,7 @@ impl FrontEnd {
         ("restock_stop", "/account#stop={token}"),
         ("subscribe", "/account#subscribe={token}"),
         ("unsubscribe", "/account#unsubscribe={token}"),
+        ("restore_cart", "/account#cart={token}"),
         ("account", "/account"),
         ("agent", "/agent"),
     ];

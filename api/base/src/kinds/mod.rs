@@ -3,6 +3,7 @@
 mod alert_routing;
 mod backup_change;
 mod books_check;
+mod cart_reminder;
 mod channel;
 mod enquiry;
 mod export;
@@ -30,6 +31,7 @@ pub use self::{
     alert_routing::{AlertLevel, AlertRoute, AlertRouting, PagerDutyRoute},
     backup_change::BackupChange,
     books_check::{BooksCheck, BooksOutcome, BooksStatus},
+    cart_reminder::CartReminder,
     channel::{ChannelAction, ChannelStatus, NotificationChannel},
     enquiry::{Enquiry, EnquiryAction},
     export::Export,
@@ -69,6 +71,7 @@ pub(crate) static KINDS: &[DocumentRules] = &[
     DocumentRules::of::<MessageRecipient>(),
     DocumentRules::of::<RestockRequest>(),
     DocumentRules::of::<NewsletterSettings>(),
+    DocumentRules::of::<CartReminder>(),
     DocumentRules::of::<Enquiry>(),
     DocumentRules::of::<SmsChallenge>(),
     DocumentRules::of::<Roster>(),

@@ -301,7 +301,7 @@ impl Notification {
     fn lane(&self) -> Option<u16> {
         // Customers are invited by the thousand.
         let is_bulk = self.scene == Scene::Invitation && self.customer_id.is_some();
-        if self.scene.audience() == Audience::Mailbox && !is_bulk {
+        if self.scene.audience() == Audience::Mailbox && !is_bulk && !self.scene.is_advertising() {
             Some(Self::ACCOUNT_LANE)
         } else {
             self.medium.lane()
@@ -343,6 +343,7 @@ impl DocumentBody for Notification {
             ("scene=gift_card.issued", TERMS_LEVEL),
             ("scene=stock.confirm", TERMS_LEVEL),
             ("scene=newsletter.confirm", TERMS_LEVEL),
+            ("scene=cart.reminder", TERMS_LEVEL),
             ("scene=invoice.issued", TERMS_LEVEL),
             ("scene=order.vat_kept", TERMS_LEVEL),
             ("scene=automation.buyer", TERMS_LEVEL),

@@ -94,6 +94,8 @@ pub enum Scene {
     StockConfirm,
     #[serde(rename = "newsletter.confirm")]
     NewsletterConfirm,
+    #[serde(rename = "cart.reminder")]
+    CartReminder,
     #[serde(rename = "revocation.received")]
     RevocationReceived,
     #[serde(rename = "revocation.declined")]
@@ -109,7 +111,7 @@ pub enum Scene {
 }
 
 impl Scene {
-    pub const ALL: [Self; 38] = [
+    pub const ALL: [Self; 39] = [
         Self::OrderConfirmed,
         Self::OrderBankDetails,
         Self::OrderReminder,
@@ -142,6 +144,7 @@ impl Scene {
         Self::PaymentLink,
         Self::StockConfirm,
         Self::NewsletterConfirm,
+        Self::CartReminder,
         Self::RevocationReceived,
         Self::RevocationDeclined,
         Self::GiftCardIssued,
@@ -185,6 +188,7 @@ impl Scene {
             Self::PaymentLink => "order.payment_link",
             Self::StockConfirm => "stock.confirm",
             Self::NewsletterConfirm => "newsletter.confirm",
+            Self::CartReminder => "cart.reminder",
             Self::RevocationReceived => "revocation.received",
             Self::RevocationDeclined => "revocation.declined",
             Self::GiftCardIssued => "gift_card.issued",
@@ -208,6 +212,7 @@ impl Scene {
                 | Self::AftersaleRequested
                 | Self::StockConfirm
                 | Self::NewsletterConfirm
+                | Self::CartReminder
                 | Self::InvoiceIssued
                 | Self::VatKept
                 | Self::AutomationBuyer
@@ -227,6 +232,11 @@ impl Scene {
     /// Whether it answers a consumer's withdrawal, at the address in that statement.
     pub fn is_about_revocation(self) -> bool {
         matches!(self, Self::RevocationReceived | Self::RevocationDeclined)
+    }
+
+    /// Whether its e-mail has a link to unsubscribe, and is not sent to an address that has declined offers.
+    pub fn is_advertising(self) -> bool {
+        matches!(self, Self::CartReminder)
     }
 
     pub fn is_about_agents(self) -> bool {
@@ -279,6 +289,7 @@ impl Scene {
             | Self::RevocationReceived
             | Self::RevocationDeclined
             | Self::NewsletterConfirm
+            | Self::CartReminder
             | Self::StockConfirm => Audience::Mailbox,
             Self::SignInCode => Audience::Phone,
         }

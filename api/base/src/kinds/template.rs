@@ -208,6 +208,7 @@ impl DocumentBody for NotificationTemplate {
             ("scene=gift_card.issued", TERMS_LEVEL),
             ("scene=stock.confirm", TERMS_LEVEL),
             ("scene=newsletter.confirm", TERMS_LEVEL),
+            ("scene=cart.reminder", TERMS_LEVEL),
             ("scene=invoice.issued", TERMS_LEVEL),
             ("scene=order.vat_kept", TERMS_LEVEL),
             ("scene=automation.buyer", TERMS_LEVEL),

@@ -63,6 +63,7 @@ pub fn scene_variables(scene: Scene) -> Vec<&'static str> {
         Scene::PaymentLink => (true, &["name", "amount", "deadline"]),
         Scene::RevocationReceived | Scene::RevocationDeclined => (false, &[]),
         Scene::StockConfirm | Scene::NewsletterConfirm => (false, &[]),
+        Scene::CartReminder => (false, &["title", "note"]),
         Scene::GiftCardIssued => (false, &["code", "amount", "deadline"]),
         Scene::SignInCode => (false, &["code"]),
         Scene::StockBack => (false, &["name", "product"]),

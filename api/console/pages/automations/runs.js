@@ -12,7 +12,7 @@ import { useWrite } from '../../components/edit.js';
 import { Card, UnloadedCard } from '../../components/page.js';
 import { Banner, Reason } from '../../components/state.js';
 import { Timeline } from '../../components/timeline.js';
-import { actions, reasons, runStatuses, stepText } from './words.js';
+import { actions, obstacleText, reasons, runStatuses, stepText } from './words.js';
 
 /** @typedef {import('../../types').ListedAutomationRun} Run */
 
@@ -121,7 +121,7 @@ export function Obstacle({ of }) {
   const takeOver = () =>
     run(() => send('PATCH', `/automations/${of.id}`, { status: 'ACTIVE' }, { version: of.version }), t('Saved'));
   return html`
-    <${Banner} tone="warn" text=${reasons()[of.obstacle]}>
+    <${Banner} tone="warn" text=${obstacleText(of)}>
       ${of.obstacle === 'NO_TEMPLATE' && html`
         <a class="nowrap" href=${href('/notifications/templates')}>
           ${t('Templates')}

@@ -127,7 +127,7 @@ function StepFields({ action, field }) {
 }
 
 /** @param {{ field: Binder }} props */
-function Translations({ field }) {
+export function Translations({ field }) {
   const { further } = useShopLanguages();
   const all = field('translations', '');
 

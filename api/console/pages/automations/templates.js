@@ -18,6 +18,21 @@ export const templates = () => ({
       ],
     },
   },
+  cart: {
+    about: t('Sends one e-mail that restores the cart, if the buyer has agreed to offers.'),
+    automation: {
+      name: t('Abandoned cart'),
+      trigger: 'cart.abandoned',
+      steps: [
+        { action: 'WAIT', duration: '4h' },
+        {
+          action: 'MESSAGE_BUYER',
+          title: t('Still thinking it over?'),
+          text: t('We have saved your cart, so you can continue where you left off.'),
+        },
+      ],
+    },
+  },
   late: {
     about: t('Tells you if an order has not been shipped after two days.'),
     automation: {

@@ -5,6 +5,8 @@ import { colon, t } from '../../lib/i18n.js';
 
 /** @typedef {import('../../types').AutomationStep} Step */
 
+export const CART_TRIGGER = 'cart.abandoned';
+
 /** @returns {Record<string, string>} */
 export const triggers = () => ({
   'order.placed': t('An order is placed'),
@@ -15,6 +17,7 @@ export const triggers = () => ({
   'order.completed': t('An order is completed'),
   'order.cancelled': t('An order is cancelled or expires'),
   'order.tagged': t('The tags of an order change'),
+  [CART_TRIGGER]: t('A cart is abandoned'),
 });
 
 const message = () => ({
@@ -90,3 +93,7 @@ export const reasons = () => ({
   NO_WEBHOOK: t('Its webhook is deleted or disabled, or may not read orders.'),
   NO_COUPONS: t('Its coupons are used up, deleted or not available now.'),
 });
+
+/** @param {import('../../types').ListedAutomation} automation */
+export const obstacleText = ({ trigger, obstacle }) =>
+  trigger === CART_TRIGGER && obstacle === 'NO_CHANNEL' ? t('The shop can’t send e-mail yet.') : reasons()[obstacle ?? ''];

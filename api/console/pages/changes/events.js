@@ -239,6 +239,7 @@ export const names = () =>
     'notifications.notification.dropped': t('Notification dropped'),
     ...edits('notifications.recipient', t('Inbox and consents')),
     ...edits('buyers.subscriber', t('Subscriber')),
+    ...edits('buyers.cart_reminder', t('Cart reminder')),
     ...edits('shop.newsletter_settings', t('Newsletter')),
     ...edits('catalog.product_feed', t('Product feed')),
     ...edits('notifications.restock_request', t('Back-in-stock request')),

@@ -47,6 +47,7 @@ export const scenesByAudience = () => ({
     'revocation.received': [t('Withdrawal from an order'), t('A consumer withdraws, and gets this receipt.')],
     'revocation.declined': [t('Reply to a withdrawal'), t('Staff close a consumer’s withdrawal, and say why.')],
     'newsletter.confirm': [t('Confirmation of a subscription'), t('Somebody signs up for the newsletter.')],
+    'cart.reminder': [t('Cart reminder'), t('An automation finds an abandoned cart.')],
     'stock.confirm': [t('Confirmation of a back-in-stock request'), t('Somebody asks to hear when a product is back.')],
   },
   PHONE: {

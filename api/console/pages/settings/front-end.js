@@ -21,6 +21,7 @@ const links = () => [
   ['restock_stop', t('Stop stock reminders'), '/stop#{token}'],
   ['subscribe', t('Confirmation of a subscription'), '/subscribe#{token}'],
   ['unsubscribe', t('Unsubscribe'), '/unsubscribe#{token}'],
+  ['restore_cart', t('Cart reminder'), '/restore#{token}'],
   ['agent', t('Agent portal'), '/agent'],
 ];
 

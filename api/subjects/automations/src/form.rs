@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use agora_actors::conditions::{ConditionPlace, ConditionVariable, Expression, stored_variables};
+use agora_actors::conditions::{ConditionPlace, ConditionVariable, Expression, VariableGroup, stored_variables};
 use agora_api_base::{
     endpoint::Call,
     forms::{Form, RuleReader},
@@ -22,10 +22,14 @@ fn checked(automation: Automation, reader: &mut RuleReader<'_>) -> ApiResult<Aut
         check_condition(reader, &pointer, step.condition.as_deref(), place, automation.status)?;
     }
 
+    let variables = variables_of(&automation, &reader.rows.own_fields()?);
+    let lacks_order = automation.is_about_carts() && variables.iter().any(|one| one.group == VariableGroup::Order);
+    reader.check.require(!lacks_order, "/condition", "must not name `order`, because a cart has none");
+
     let mut permissions = BTreeSet::from([Permission::OrdersRead, Permission::OrdersWrite]);
     permissions.extend(automation.steps.iter().map(|step| step.action.permission()));
     // A tag would show the result of the condition.
-    if variables_of(&automation, &reader.rows.own_fields()?).iter().any(ConditionVariable::is_personal) {
+    if variables.iter().any(ConditionVariable::is_personal) {
         permissions.insert(Permission::CustomersRead);
     }
     Ok(Automation { permissions: permissions.into_iter().collect(), ..automation })

@@ -2,6 +2,7 @@
 
 use agora_actors::ReadView;
 use agora_api_base::{
+    access::mail_links::sends_mail,
     kinds::{ChannelStatus, NotificationChannel, NotificationTemplate, Scene, Webhook, WebhookStatus},
     paused::PausedWork,
     prometheus::MetricsPage,
@@ -45,6 +46,9 @@ pub fn obstacle_of(api: &ApiState, view: &ReadView, automation: &Automation) -> 
     }
     if api.lineage().is_some_and(|lineage| automation.awaits_resumption(lineage)) {
         return Ok(Some(AutomationObstacle::Restored));
+    }
+    if automation.is_about_carts() {
+        return Ok((!sends_mail(api, view)?).then_some(AutomationObstacle::NoChannel));
     }
 
     automation.steps.iter().find_map(|step| of_step(api, view, step, now_ms).transpose()).transpose()

@@ -7,7 +7,7 @@ use agora_api_base::{
     forms::{NewBody, RuleWrite},
     request::{headers::Reading, parameters::with_default},
     response::{
-        problem::{ApiResult, Problem, Success},
+        problem::{ApiResult, FieldError, Problem, Success},
         reply::Reply,
         schema::{about, whole},
     },
@@ -39,6 +39,9 @@ pub fn endpoints() -> Vec<Endpoint> {
 
 async fn try_automation(mut call: Call) -> ApiResult<Reply> {
     let automation = RuleWrite::receive(&mut call, None).await?.content(&FORM)?;
+    if automation.is_about_carts() {
+        return Err(Problem::invalid(FieldError::body("/trigger", "INVALID", "must be about orders for a trial")));
+    }
     if automation.permissions.contains(&Permission::CustomersRead) {
         check_sees_people(&call)?;
     }

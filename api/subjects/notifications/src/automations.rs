@@ -90,9 +90,7 @@ pub fn with_step(
     let Some((taken, earlier)) = position.and_then(|at| run.steps.get(..=at)?.split_last()) else { return Ok(None) };
     let step = &taken.step;
 
-    let translation = step.translations.get(language.id.tag());
-    facts.title = translation.map(|own| &own.title).or(step.title.as_ref()).cloned().unwrap_or_default();
-    facts.note = translation.map(|own| &own.text).or(step.text.as_ref()).cloned().unwrap_or_default();
+    (facts.title, facts.note) = step.message_in(language.id.tag());
 
     // Anybody who knows the code of a guest's coupon can use it.
     let is_to_buyer = message.scene == Scene::AutomationBuyer;

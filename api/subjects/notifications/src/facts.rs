@@ -29,7 +29,7 @@ use agora_language::{Language, TextArea};
 use crate::{
     agents::{credits, decisions},
     automations::with_step,
-    consumers,
+    cart_reminders, consumers,
     demands::{awaits_transfer, can_demand},
     gift_cards,
     invoices::with_invoice,
@@ -157,6 +157,7 @@ pub fn facts(
         }
         Scene::StockConfirm => restock::confirmation::variables(api, message, language.id),
         Scene::NewsletterConfirm => newsletter::sign_up::variables(api, view, message, language.id)?,
+        Scene::CartReminder => cart_reminders::mail::variables(api, view, message, language)?,
         Scene::StockBack => restock::mail::variables(view, message, language.id)?,
         Scene::CommissionCredited => match about::<AgentBalance>(view, message)? {
             Some(balance) => credits::facts(view, message, &balance, to_portal(facts, language, "#commissions"))?,

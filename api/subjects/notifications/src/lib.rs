@@ -6,6 +6,7 @@
 
 mod agents;
 mod automations;
+mod cart_reminders;
 pub mod channels;
 mod consumers;
 mod demands;

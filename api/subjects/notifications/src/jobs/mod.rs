@@ -12,10 +12,15 @@ use agora_api_base::state::ApiState;
 
 pub use self::{notifier::feed_positions, unpaid_orders::write_metrics};
 
-use crate::restock;
+use crate::{cart_reminders, restock};
 
 pub fn start(api: &ApiState) {
     sender::start(api);
+    let state = api.clone();
+    api.shop.start_job("cart_reminders", move |_| {
+        let api = state.clone();
+        async move { cart_reminders::job::run(&api).await.map_err(|problem| problem.detail.to_string()) }
+    });
     let state = api.clone();
     api.shop.start_job("notifier", move |_| {
         let api = state.clone();

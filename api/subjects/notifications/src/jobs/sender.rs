@@ -15,6 +15,7 @@ use agora_actors::{
 use agora_api_base::{
     kinds::{MessageRecipient, Notification, NotificationAction, NotificationChannel, RecipientAction, Scene},
     response::problem::ApiResult,
+    shared::settings::settings_in,
     state::ApiState,
 };
 use agora_connectors::{MessageClient, OutgoingMessage, SendFailure};
@@ -37,6 +38,7 @@ use crate::{
     facts::facts,
     invoices::attachments,
     missed::{INHERITED, LATE, OUTDATED, OVER_SMS_LIMIT},
+    newsletter,
     recipients::{address_of, channel_of, is_robot, language_of},
     restock, templates,
 };
@@ -159,6 +161,10 @@ impl MessageSender {
         if recipient.is_empty() && !is_robot(message.medium) {
             return dropped("the recipient has no address");
         }
+        let is_advertising = message.scene.is_advertising() && message.medium == Medium::Email;
+        if is_advertising && newsletter::has_declined(view, &recipient)? {
+            return dropped("its recipient has declined offers");
+        }
         if !self.unpaid.admit(view, message, &recipient, now_ms)? {
             if let Some(requests) = postponement(view, id, message, now_ms)? {
                 return Ok(SendPlan::Postpone(requests));
@@ -176,8 +182,17 @@ impl MessageSender {
             return dropped(OVER_SMS_LIMIT);
         }
         variables.stop_link = is_restock.then(|| restock::mail::stop_link(&self.api, &recipient, language));
+        let mut unsubscribe_url = None;
+        if is_advertising {
+            let Some(link) = newsletter::unsubscribe::StopLink::of(&self.api, view, &recipient)? else {
+                return dropped(OUTDATED);
+            };
+            variables.stop_link = Some(link.page(language));
+            unsubscribe_url = settings_in(view, &self.api.shop)?.public_url.map(|origin| link.url(&origin));
+        }
         let rendered = templates::render(&self.api, view, message.scene, message.medium, language, &variables)?;
         let mut outgoing = rendered.to(recipient, DocumentId::<Notification>::from(id).to_string());
+        outgoing.unsubscribe_url = unsubscribe_url;
         if is_restock {
             outgoing.unsubscribe_url = restock::unsubscribe::url(&self.api, view, &outgoing.recipient)?;
         }

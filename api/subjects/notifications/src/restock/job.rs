@@ -82,7 +82,7 @@ fn plan_round(
     let (mut ends, mut mails) = (Vec::new(), Vec::new());
     waves.retain(|_, wave| wave.age_ms(now_ms) < WAVE_MS);
     let Some(lineage) = api.lineage() else { return Ok(ends) };
-    if next_awaited(&view, None)?.is_none() || !announces_stock(api, &view)? || has_backlog(&view)? {
+    if next_awaited(&view, None)?.is_none() || !announces_stock(api, &view)? || has_backlog(&view, Scene::StockBack)? {
         return Ok(ends);
     }
     for _ in 0..SKUS_PER_ROUND {
@@ -116,8 +116,9 @@ fn plan_round(
 }
 
 /// Whether many of the latest e-mails still wait. More of them would delay those about orders.
-fn has_backlog(view: &ReadView) -> ApiResult<bool> {
-    let (latest, mut pending) = (Notification::of_scene(Scene::StockBack), 0);
+pub fn has_backlog(view: &ReadView, scene: Scene) -> ApiResult<bool> {
+    let latest = Notification::of_scene(scene);
+    let mut pending = 0;
     for id in view.document_ids::<Notification>(latest, None, true).take(MAILS_PER_ROUND) {
         let document = view.document(id?)?;
         pending += usize::from(document.is_some_and(|one| one.keys.contains(&NotificationStatus::Pending.list())));

@@ -104,7 +104,7 @@ impl Letter {
         }
         if let (Some(start), Some(path)) = (&wording.shop.public_url, &facts.stop_link) {
             blocks.push(LetterBlock::Link {
-                label: wording.word("stop").to_owned(),
+                label: wording.word(if scene.is_advertising() { "unsubscribe" } else { "stop" }).to_owned(),
                 url: wording.shop.web.address(start, path),
             });
         }

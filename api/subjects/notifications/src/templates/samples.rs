@@ -60,7 +60,7 @@ pub(super) fn sample(scene: Scene, language: ShopLanguage, shop: &SendingShop) -
     let decisions = [(Scene::WithdrawalReviewed, AgentDecision::Paid), (Scene::AgentReviewed, AgentDecision::Admitted)];
     Variables {
         link: Some(if scene.audience() == Audience::Staff { "/console/" } else { own_page }.to_owned()),
-        stop_link: (scene == Scene::StockBack).then(|| "/account".to_owned()),
+        stop_link: (scene == Scene::StockBack || scene.is_advertising()).then(|| "/account".to_owned()),
         name: text("name"),
         amount: Some(order.total),
         balance: Some(money(36_000)),

@@ -9,6 +9,7 @@ use agora_api_base::{
     },
     documents::{json_text, write_unkeyed},
     endpoint::{Call, Endpoint, written_document},
+    kinds::CartReminder,
     request::{
         as_sent::SentRequest,
         body::{parse, parse_or_empty},
@@ -25,7 +26,7 @@ use agora_api_base::{
 use agora_domain::{
     AccountId, Command, KeyRef, Rejection, SkuId, Uid,
     buyers::{BuyerRequest, Cart, CartAction, CartChoice, CartLine, CartStatus},
-    document::{DocumentBody, DocumentOperation, DocumentRequest, TERMS_LEVEL},
+    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, TERMS_LEVEL},
     fields::{FieldOwner, FieldValues, GivenValues},
     id::PrefixedId,
     people::Permission,
@@ -95,6 +96,13 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Moves a guest's cart into this one. A line that is in both gets the larger quantity.")
             .body::<CartMerge>()
             .returns::<CartView>(),
+        Endpoint::write(Method::POST, "/api/v2/carts/{cart_id}/restore", "restoreCart", restore)
+            .needs(Permission::OrdersWrite)
+            .open_to(OpenTo::AlsoCartToken)
+            .about("Copies the lines and codes of an abandoned cart into this one, as a merge does.")
+            .body::<CartRestoration>()
+            .may_fail_with(&[Code::LinkExpired])
+            .returns::<CartView>(),
     ]
 }
 
@@ -127,6 +135,13 @@ fn line_parameter(name: &str) -> Option<Value> {
 struct CartMerge {
     /// The token of the guest's cart that is merged into this one.
     cart_token: String,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct CartRestoration {
+    /// The text after `#cart=` in the reminder.
+    token: String,
 }
 
 async fn open(mut call: Call) -> ApiResult<Reply> {
@@ -424,6 +439,34 @@ async fn merge(mut call: Call) -> ApiResult<Reply> {
     let from = call.api.tokens.carts.open(&given.cart_token).filter(|from| *from != into).ok_or_else(invalid)?;
     count_size(&call, &cart)?;
     let written = call.write(Command::Buyer(BuyerRequest::MergeCarts { from, into })).await?;
+    show_written(&call, view, &written, Success::Ok).await
+}
+
+/// The link never opens the abandoned cart itself. A stranger may have made that one, and its token would
+/// then open the recipient's order.
+async fn restore(mut call: Call) -> ApiResult<Reply> {
+    let CartRestoration { token } = parse(&call.body().await?)?;
+    let (StoredCart { id, cart, .. }, view) = StoredCart::latest(&call).await?;
+    let key = call.key_of_content(json_text(&(id.to_string(), &token)).as_bytes())?;
+
+    let expired = || Problem::new(Code::LinkExpired, "this cart was ordered, emptied or has expired: fill a new one");
+    let reminder_id = call.api.tokens.linked_id(CartReminder::LINK, &token).ok_or_else(expired)?;
+    let reminder = view.content::<CartReminder>(reminder_id)?.ok_or_else(expired)?;
+    let abandoned_id = DocumentId::<Cart>::parse_prefixed(&reminder.cart_id).map_err(|_| expired())?;
+    let abandoned = view.content::<Cart>(abandoned_id.uid())?.ok_or_else(expired)?;
+    if !abandoned.awaits_checkout() && !call.is_retry(&view)? {
+        return Err(expired());
+    }
+    count_size(&call, &cart)?;
+    count_size(&call, &abandoned)?;
+
+    let now = Timestamp::clamped(call.api.shop.wall_ms());
+    if reminder.restored_at.is_none() {
+        let patch = DocumentOperation::Patch(json!({"restored_at": now}).to_string());
+        write_unkeyed::<CartReminder>(&call, Some(reminder_id), None, patch).await?;
+    }
+    let action = CartAction::Absorb(Box::new(abandoned.without_buyer()));
+    let written = call.write_under(key, command(id, &action, now.ms())).await?;
     show_written(&call, view, &written, Success::Ok).await
 }
 

@@ -9,7 +9,7 @@ use agora_actors::ReadView;
 use agora_api_base::{
     access::misuse::WatchedClient,
     endpoint::Call,
-    kinds::{Enquiry, MessageRecipient, Notification, RestockRequest},
+    kinds::{CartReminder, Enquiry, MessageRecipient, Notification, RestockRequest},
     response::{
         download::download_file,
         money::MoneyView,
@@ -52,6 +52,7 @@ use crate::customer_notes::kind::CustomerNote;
 const PROFILE: &str = "registration email new_email email_verified phone language status level addresses accepts_marketing accepts_sms_marketing tax_exemptions";
 const PAST_ORDER: &str = "source number email name phone placed_at payment_status shipping_status lines currency \
     total_minor refunded_minor shipping_address billing_address payment_method parcels";
+const CART: &str = "lines destination fields";
 const INVOICE: &str = "type number issued_on currency gross_minor buyer/name buyer/company buyer/address_lines";
 
 /// All that the shop stores about one customer.
@@ -154,6 +155,7 @@ impl ExportReader<'_> {
             "wallets": wallets,
             "fields": fields,
             "past_orders": past,
+            "separate_carts": self.list::<Cart>(Cart::separate_of(id), CART)?,
             "coupons": self.list::<Coupon>(Coupon::of_customer(id), &coupon)?,
             "identities": self.list::<CustomerIdentity>(CustomerIdentity::of_customer(id), "kind app_id subject")?,
             "sessions": self.list::<CustomerSession>(CustomerSession::of(id.0), "state/client state/refreshed_at")?,
@@ -164,12 +166,14 @@ impl ExportReader<'_> {
             let mailbox = RestockRequest::of_mailbox(Customer::mailbox_id(email));
             shown["restock_requests"] = self.list::<RestockRequest>(mailbox, "sku_id email status")?;
             shown["newsletter"] = self.list::<Subscriber>(Subscriber::with_email(email), "status language proof")?;
+            shown["cart_reminders"] =
+                self.list::<CartReminder>(CartReminder::to_address(email), "title restored_at")?;
             shown["enquiries"] = self.list::<Enquiry>(Enquiry::of_mailbox(email), "name email text")?;
             shown["revocations"] =
                 self.list::<OrderRevocation>(OrderRevocation::of_mailbox(email), "name stated_no items reply")?;
         }
         if let Some(cart) = view.document_by_code::<Cart>(&id.to_string())? {
-            shown["cart"] = self.document(cart.id, "lines destination fields")?;
+            shown["cart"] = self.document(cart.id, CART)?;
         }
         if let Some(agent) = customer.agent_id {
             shown["agent"] = self.document(agent.uid(), "name tier status application")?;
