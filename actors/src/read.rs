@@ -66,6 +66,7 @@ mod protections;
 mod reservations;
 mod restocks;
 mod return_address;
+mod reviews;
 mod revocations;
 mod rewrites;
 mod shared;

@@ -21,6 +21,7 @@ use crate::{lanes, metrics, openapi, paused_work, smoke};
 const SUBJECTS: &[Subject] = &[
     agora_api_catalogue::SUBJECT,
     agora_api_pictures::SUBJECT,
+    agora_api_reviews::SUBJECT,
     agora_api_content::SUBJECT,
     agora_api_storefront::SUBJECT,
     agora_api_stock::SUBJECT,

@@ -2,7 +2,8 @@
 
 use std::io;
 
-const OF_STOREFRONT: &[&str] = &["buying.css", "look.css", "shop.css", "shop.js", "shop.svg", "status.css"];
+const OF_STOREFRONT: &[&str] =
+    &["buying.css", "look.css", "reviews.css", "shop.css", "shop.js", "shop.svg", "status.css"];
 /// Files of the console that the storefront needs too.
 const SHARED: &[&str] = &["style/agora.css", "vendor/figtree.woff2"];
 /// The scripts of cart, checkout and account, and those of the console that they import.

@@ -153,6 +153,7 @@ const BETWEEN_SUBJECTS: &[(&str, &[&str])] = &[
     ("agora-api-people", &["agora-api-imports", "agora-api-pictures"]),
     ("agora-api-feed", &["agora-api-orders", "agora-api-stock"]),
     ("agora-api-cluster", &["agora-api-pictures", "agora-api-providers"]),
+    ("agora-api-reviews", &["agora-api-pictures"]),
     ("agora-api-graphql", &["agora-api-feed"]),
     ("agora-api-agents", &["agora-api-orders"]),
     ("agora-api-automations", &["agora-api-pricing"]),

@@ -56,6 +56,7 @@ pub mod privacy;
 pub mod purchase;
 pub mod quota;
 pub mod rejection;
+pub mod reviews;
 pub mod rewrite;
 pub mod rule_request;
 pub mod shop;

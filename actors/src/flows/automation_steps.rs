@@ -152,7 +152,7 @@ impl AutomationRunner<'_> {
             // The shop ends the sale, so it keeps no deposit.
             Action::Cancel => self.act(StaffOrderAction::CancelWithRefund { reason: String::new() }, decided).await?,
             Action::GiveCoupon => return self.give_coupon(step, decided).await,
-            Action::MessageStaff | Action::MessageBuyer => {}
+            Action::MessageStaff | Action::MessageBuyer | Action::RequestReview => {}
             Action::CallWebhook => {
                 let id = step.webhook().unwrap_or(Uid(0));
                 if schema::load::<Document>(checkout.rows.as_ref(), id.0)?.is_none() {

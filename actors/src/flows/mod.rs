@@ -61,6 +61,7 @@ mod refund_creation;
 mod refunds;
 mod reservations;
 mod reversals;
+mod reviews;
 mod revocations;
 mod rule_checks;
 mod rule_locks;
@@ -89,6 +90,7 @@ use agora_domain::{
     document::{DocumentBody, DocumentOperation},
     order::{PaymentMethod, Provider},
     payments::{GiftCard, WalletCredit},
+    reviews::Review,
     stock::Reservation,
     transaction::Outcome,
 };
@@ -240,6 +242,9 @@ async fn flow(checkout: &Checkout<'_>, command: &Command, round: Round) -> FlowR
             if request.kind == Category::KIND.number && request.operation == DocumentOperation::Remove =>
         {
             Box::pin(categories::remove(checkout, request)).await
+        }
+        Command::Document(request) if request.kind == Review::KIND.number => {
+            Box::pin(reviews::request(checkout, request)).await
         }
         Command::Document(request) if request.kind == Page::KIND.number => {
             Box::pin(pages::request(checkout, request)).await

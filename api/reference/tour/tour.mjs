@@ -16,6 +16,7 @@ import { forecast } from './forecast.mjs';
 import { marketing } from './marketing.mjs';
 import { mailLinks } from './mail-links.mjs';
 import { giftCards } from './gift-cards.mjs';
+import { reviews } from './reviews.mjs';
 import { revocations } from './revocations.mjs';
 import { orderNumbers } from './order-numbers.mjs';
 import { opening } from './opening.mjs';
@@ -62,6 +63,7 @@ export async function recordTour(home, shop, picture, receiverUrl) {
   await orders(tour);
   await payments(tour, colleague);
   await aftersales(tour, picture);
+  await reviews(tour, buyer, picture);
   await giftCards(tour);
   await automations(tour);
   await commissions(tour);

@@ -76,7 +76,7 @@ pub fn page(visit: &Visit, which: BuyingPage, rows: &StoreRows) -> ApiResult<(Pa
             data-applications[rules.agents.applications_open] data-cash[has_cash] data-prefixes=[prefixes] data-billing=[billing]
             data-transfer-ms=(rules.checkout.bank_transfer_overtime.ms) data-rules=(country_rules)
             data-gift-cards[is_order && rows.view().has_gift_cards()]
-            data-tracking=[is_order.then(tracking_pages)]
+            data-reviews[is_order && rows.review_settings.enabled] data-tracking=[is_order.then(tracking_pages)]
             data-methods=[methods] data-transfers[has_transfers] data-bank=[is_order.then_some(&rules.checkout.bank_details)] {
             noscript { h1.big { (title) } (needs_scripts(visit)) }
         }

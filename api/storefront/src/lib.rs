@@ -14,7 +14,7 @@
 //! | [`links`] | where other addresses lead |
 //! | [`rows`], [`offers`], [`finding`], [`memory`] | what pages show |
 //! | [`layout`], [`tiles`], [`price`], [`maintenance`] | what pages have in common |
-//! | [`lists`] with [`list_choice`] and [`filters`], [`product`] with [`terms`], [`buying`], [`sitemap`], [`status`] | the pages |
+//! | [`lists`] with [`list_choice`] and [`filters`], [`product`] with [`terms`] and [`reviews`], [`buying`], [`sitemap`], [`status`] | the pages |
 //! | [`mod@page`], [`own_words`] | the merchant's pages, and the merchant's replacements for texts |
 //! | [`look`] with [`theme`], [`own_frame`] with [`menus`] and [`price_note`], [`home`], [`preview`], [`look_json`] | the merchant's look |
 //! | [`themes`] with [`template_calls`] | the templates of the pages |
@@ -54,11 +54,13 @@ mod price_note;
 mod product;
 mod product_facts;
 mod product_feeds;
+mod reviews;
 mod root_files;
 mod rows;
 mod scripts;
 mod shop_words;
 mod sitemap;
+mod stars;
 mod status;
 mod template_calls;
 mod terms;
@@ -589,10 +591,12 @@ fn product(visit: &Visit, shop: &ShopFrame, rows: &StoreRows, name: &str) -> Api
     };
     let related: Vec<_> = related.into_iter().filter(|tile| tile.id != product.id).take(RELATED_MAX).collect();
     let is_sold_out = product::chosen_variant(visit, &product).is_some_and(|variant| variant.available_units == 0);
+    let reviews = reviews::ShownReviews::of_visit(visit, rows, product.id)?;
     let view = ProductPageContent {
         product: &product,
         categories: &categories,
         related: &related,
+        reviews: reviews.as_ref(),
         rules: &rows.offers.rules,
         announces_stock: is_sold_out && rows.announces_stock()?,
         asked_fields: &buying::asked_fields(rows, product::chosen_variant(visit, &product))?,

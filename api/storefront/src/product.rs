@@ -17,6 +17,7 @@ use crate::{
     buying::{add_to_cart, tell_me},
     layout::{PageHead, ShopFrame, category_links},
     product_facts::{comparisons, safety},
+    reviews::ShownReviews,
     rows::{CategoryLink, ProductTile, ShownAvailability, ShownProduct, ShownVariant, product_path},
     terms::{facts, price_note, regular_price},
     themes::values::{field, part, picture},
@@ -31,6 +32,7 @@ pub struct ProductPageContent<'a> {
     pub categories: &'a [CategoryLink],
     /// Other products of the same category.
     pub related: &'a [ProductTile],
+    pub reviews: Option<&'a ShownReviews>,
     pub rules: &'a ShopRules,
     /// Whether buyers can ask to be told when a variant is back.
     pub announces_stock: bool,
@@ -45,7 +47,7 @@ pub fn chosen_variant<'a>(visit: &Visit, product: &'a ShownProduct) -> Option<&'
 }
 
 pub fn product_page(visit: &Visit, shop: &ShopFrame, view: &ProductPageContent<'_>) -> (PageHead, Markup) {
-    let ProductPageContent { product, categories, related, rules, announces_stock, asked_fields } = *view;
+    let ProductPageContent { product, categories, related, reviews, rules, announces_stock, asked_fields } = *view;
     let content = &product.content;
     let chosen = chosen_variant(visit, product);
     let price = chosen.map(|variant| price_text(variant.price, shop.currency, visit.formats)).unwrap_or_default();
@@ -87,15 +89,22 @@ pub fn product_page(visit: &Visit, shop: &ShopFrame, view: &ProductPageContent<'
         add_to_cart => orderable.map(|variant| part(add_to_cart(visit, variant, rules, !asked_fields.is_empty()))),
         terms => orderable.map(|variant| part(facts(visit, shop, content, variant, rules, asked_fields))),
         tell_me => sold_out.filter(|_| announces_stock).map(|variant| part(tell_me(variant))),
+        stars => reviews.map(|reviews| part(reviews.link(visit))),
+        reviews => reviews.map(|reviews| part(reviews.section(visit, &path))),
         safety => part(safety(visit, product)),
     };
     let main = shop.render(visit, "product.html", variables);
 
     let description = if text.plain.is_empty() { &content.title } else { &text.plain };
+    let mut subject = subject(visit, shop, product, &path, &text.plain);
+    if let Some(reviews) = reviews {
+        reviews.describe(visit, &mut subject);
+    }
+
     let head = PageHead {
         title: Some(content.title.clone()),
         picture: content.media.first().map(|picture| picture_path(&picture.hash, 1_200)),
-        subject: Some(subject(visit, shop, product, &path, &text.plain)),
+        subject: Some(subject),
         category: categories.first().map(|category| category.id),
         news: format!("{price}, {stock}"),
         is_listed: !content.hidden,

@@ -29,6 +29,7 @@ use agora_domain::{
     invoices::InvoiceSettings,
     order::PaymentMethod,
     payments::{AccountOptions, PaymentScene, ProviderAccount},
+    reviews::{ProductRating, ReviewSettings},
     shop::{GeneralSettings, ShopLanguage, TranslatedNames},
 };
 use agora_views::ViewExtent;
@@ -71,6 +72,7 @@ pub struct StoreRows {
     /// The buyer's language.
     pub language: ShopLanguage,
     pub settings: GeneralSettings,
+    pub review_settings: ReviewSettings,
     pub offers: ShownOffers,
     /// Without this, the storefront is only a catalogue.
     pub takes_orders: bool,
@@ -136,6 +138,7 @@ pub struct ProductTile {
     /// Units of all variants that are for sale.
     pub available_units: u64,
     pub availability: ShownAvailability,
+    pub rating: Option<ProductRating>,
     /// Includes those that only staff may see.
     pub fields: FieldValues,
 }
@@ -267,6 +270,7 @@ impl StoreRows {
         let (api, version) = (api.clone(), version.flatten());
         Ok(Self {
             api,
+            review_settings: rows.review_settings()?,
             rows,
             version,
             translated: None,
@@ -276,6 +280,11 @@ impl StoreRows {
             takes_orders,
             look,
         })
+    }
+
+    /// Returns `None` if the shop or the product has no reviews.
+    pub fn rating(&self, product: ProductId) -> ApiResult<Option<ProductRating>> {
+        Ok(if self.review_settings.enabled { self.rows.rating_of(product)? } else { None })
     }
 
     pub fn announces_stock(&self) -> ApiResult<bool> {
@@ -551,6 +560,7 @@ impl StoreRows {
             if let Some((basis, price)) = tile.basis.zip(tile.price) {
                 self.offers.compare(&self.rows, &basis, price, &mut tile.offer)?;
             }
+            tile.rating = self.rating(tile.id)?;
             tiles.push(tile);
         }
         Ok(tiles)
@@ -755,6 +765,7 @@ impl ProductTile {
             has_several_prices: prices.first() != prices.last(),
             available_units: product.available_units(),
             availability: product.availability(),
+            rating: None,
             picture: product.content.media.into_iter().next(),
             title: product.content.title,
             slug: product.content.slug,

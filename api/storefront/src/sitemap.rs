@@ -24,7 +24,7 @@ const NAMESPACE: &str = "http://www.sitemaps.org/schemas/sitemap/0.9";
 /// Returns the rules for crawlers. Searches, orders and filters would give them addresses without end.
 pub fn robots(visit: &Visit) -> String {
     let sitemap = visit.complete("/sitemap.xml", &[], None);
-    let views = ["sort", "available", "filter", "price_min", "price_max", "picture"];
+    let views = ["sort", "available", "filter", "price_min", "price_max", "reviews", "picture"];
     let views = views.map(|name| format!("Disallow: /*?*{name}=\n")).concat();
     format!("User-agent: *\nDisallow: /api/\nDisallow: /console\nDisallow: /search\n{views}\nSitemap: {sitemap}\n")
 }

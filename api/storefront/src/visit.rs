@@ -39,6 +39,8 @@ const PARAMETERS: &[&str] = &[
     "sku",
     "picture",
     "next",
+    "reviews",
+    "reviews_from",
     "suggest",
 ];
 

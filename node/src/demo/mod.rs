@@ -20,6 +20,7 @@ mod office;
 mod parcels;
 mod past_orders;
 mod payments;
+mod reviews;
 mod rules;
 mod sales;
 mod visitors;
@@ -169,6 +170,7 @@ async fn create_today(
         fields::create(&own).await?;
         look::create(&own, categories).await?;
         web::create(&own).await?;
+        reviews::create(&own).await?;
         gift_cards::create(&own).await?;
         office::create(&own, customers, skus).await
     };

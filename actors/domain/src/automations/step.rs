@@ -36,6 +36,7 @@ pub enum AutomationAction {
     Cancel,
     MessageStaff,
     MessageBuyer,
+    RequestReview,
     GiveCoupon,
     CallWebhook,
 }
@@ -56,7 +57,7 @@ impl AutomationAction {
         match self {
             Self::Wait | Self::WaitForStuckParcel | Self::Check => Permission::OrdersRead,
             Self::Hold | Self::Release | Self::Tag | Self::Untag | Self::Cancel => Permission::OrdersWrite,
-            Self::MessageStaff | Self::MessageBuyer => Permission::NotificationsWrite,
+            Self::MessageStaff | Self::MessageBuyer | Self::RequestReview => Permission::NotificationsWrite,
             Self::GiveCoupon => Permission::PromotionsWrite,
             Self::CallWebhook => Permission::WebhooksWrite,
         }
@@ -66,7 +67,7 @@ impl AutomationAction {
         match self {
             Self::Wait | Self::WaitForStuckParcel => &["duration"],
             Self::Check => &["condition"],
-            Self::Hold | Self::Release | Self::Cancel => &[],
+            Self::Hold | Self::Release | Self::Cancel | Self::RequestReview => &[],
             Self::Tag | Self::Untag => &["tag"],
             Self::MessageStaff | Self::MessageBuyer => &["title", "text", "translations"],
             Self::GiveCoupon => &["batch_id"],

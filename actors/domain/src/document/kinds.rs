@@ -42,6 +42,7 @@ use crate::{
         TaxSettings, TradeSettings,
     },
     privacy::{Erasure, Redaction},
+    reviews::{ProductRating, Review, ReviewSettings},
     shop::{
         AppliedCountry, CheckoutSettings, ConsoleSettings, ConsumerRules, FrontEnd, GeneralSettings, LanguageFile,
         MaintenancePlan, OpeningSettings, OrderNumbering, QueuePlace, ShopCss, ShopScript, TranslatedNames, VisitCount,
@@ -153,6 +154,9 @@ const KINDS: &[DocumentRules] = &[
     DocumentRules::of::<Redaction>(),
     DocumentRules::of::<Erasure>(),
     DocumentRules::of::<VisitCount>(),
+    DocumentRules::of::<Review>(),
+    DocumentRules::of::<ProductRating>(),
+    DocumentRules::of::<ReviewSettings>(),
     DocumentRules::of::<Automation>(),
     DocumentRules::of::<AutomationRun>(),
 ];

@@ -39,7 +39,7 @@ pub struct MediaFile {
     pub width: u32,
     /// In pixels, as the picture is displayed.
     pub height: u32,
-    /// The order for whose after-sales case it was uploaded.
+    /// The order for whose after-sales case or review it was uploaded.
     #[serde(default, skip_serializing_if = "Option::is_none", with = "optional_id")]
     #[schemars(with = "Option<OrderId>")]
     pub order_id: Option<OrderId>,

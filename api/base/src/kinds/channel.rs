@@ -109,6 +109,7 @@ impl DocumentBody for NotificationChannel {
             ("scenes=aftersale.requested", TERMS_LEVEL),
             ("scenes=invoice.issued", TERMS_LEVEL),
             ("scenes=order.vat_kept", TERMS_LEVEL),
+            ("scenes=review.request", TERMS_LEVEL),
             ("scenes=automation.buyer", TERMS_LEVEL),
             ("scenes=automation.staff", TERMS_LEVEL),
         ],

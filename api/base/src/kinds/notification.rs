@@ -346,6 +346,7 @@ impl DocumentBody for Notification {
             ("scene=cart.reminder", TERMS_LEVEL),
             ("scene=invoice.issued", TERMS_LEVEL),
             ("scene=order.vat_kept", TERMS_LEVEL),
+            ("scene=review.request", TERMS_LEVEL),
             ("scene=automation.buyer", TERMS_LEVEL),
             ("scene=automation.staff", TERMS_LEVEL),
             ("scene=aftersale.requested", TERMS_LEVEL),

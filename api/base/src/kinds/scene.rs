@@ -104,6 +104,8 @@ pub enum Scene {
     GiftCardIssued,
     #[serde(rename = "auth.code")]
     SignInCode,
+    #[serde(rename = "review.request")]
+    ReviewRequest,
     #[serde(rename = "automation.buyer")]
     AutomationBuyer,
     #[serde(rename = "automation.staff")]
@@ -111,7 +113,7 @@ pub enum Scene {
 }
 
 impl Scene {
-    pub const ALL: [Self; 39] = [
+    pub const ALL: [Self; 40] = [
         Self::OrderConfirmed,
         Self::OrderBankDetails,
         Self::OrderReminder,
@@ -149,6 +151,7 @@ impl Scene {
         Self::RevocationDeclined,
         Self::GiftCardIssued,
         Self::SignInCode,
+        Self::ReviewRequest,
         Self::AutomationBuyer,
         Self::AutomationStaff,
     ];
@@ -193,6 +196,7 @@ impl Scene {
             Self::RevocationDeclined => "revocation.declined",
             Self::GiftCardIssued => "gift_card.issued",
             Self::SignInCode => "auth.code",
+            Self::ReviewRequest => "review.request",
             Self::AutomationBuyer => "automation.buyer",
             Self::AutomationStaff => "automation.staff",
         }
@@ -215,6 +219,7 @@ impl Scene {
                 | Self::CartReminder
                 | Self::InvoiceIssued
                 | Self::VatKept
+                | Self::ReviewRequest
                 | Self::AutomationBuyer
                 | Self::AutomationStaff
         ) {
@@ -236,7 +241,7 @@ impl Scene {
 
     /// Whether its e-mail has a link to unsubscribe, and is not sent to an address that has declined offers.
     pub fn is_advertising(self) -> bool {
-        matches!(self, Self::CartReminder)
+        matches!(self, Self::CartReminder | Self::ReviewRequest)
     }
 
     pub fn is_about_agents(self) -> bool {
@@ -268,6 +273,7 @@ impl Scene {
             | Self::CommissionCredited
             | Self::BalanceCorrected
             | Self::WithdrawalReviewed
+            | Self::ReviewRequest
             | Self::AutomationBuyer
             | Self::AgentReviewed => Audience::Buyer,
             Self::OrderNew

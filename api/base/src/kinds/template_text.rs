@@ -59,7 +59,7 @@ pub fn scene_variables(scene: Scene) -> Vec<&'static str> {
         Scene::AftersaleRequested => (true, &["name", "case_no", "product", "deadline"]),
         Scene::DisputeOpened => (true, &["name", "amount", "deadline", "note"]),
         Scene::AutomationBuyer | Scene::AutomationStaff => (true, &["name", "title", "note"]),
-        Scene::OrderLink => (true, &["name"]),
+        Scene::OrderLink | Scene::ReviewRequest => (true, &["name"]),
         Scene::PaymentLink => (true, &["name", "amount", "deadline"]),
         Scene::RevocationReceived | Scene::RevocationDeclined => (false, &[]),
         Scene::StockConfirm | Scene::NewsletterConfirm => (false, &[]),

@@ -11,6 +11,7 @@ use agora_domain::{
     command::TEXT_CHARS_MAX,
     id::{ID_PATTERN, PrefixedId},
     markdown,
+    media::PictureHash,
     order::PaymentMethod,
     people::{EMAIL_CHARS_MAX, email_key},
     time::{TimeSpan, Timestamp},
@@ -228,6 +229,22 @@ impl Unchecked for GivenPassword {
         let range = format_args!("must have {PASSWORD_CHARS_MIN} to {PASSWORD_CHARS_MAX} characters, has {chars}");
         check.wrong(at, "WRONG_LENGTH", range);
         None
+    }
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline, with = "PictureHash")]
+pub struct GivenPictureHash(String);
+
+impl Unchecked for GivenPictureHash {
+    type Valid = String;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<String> {
+        if self.0.len() != 64 || !self.0.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f')) {
+            check.wrong(at, "INVALID", "must be a hash of 64 hexadecimal digits");
+        }
+        Some(self.0)
     }
 }
 

@@ -32,6 +32,7 @@ mod printed_codes;
 mod privacy;
 mod promotion_limits;
 mod restock;
+mod reviews;
 mod revocations;
 mod shared_addresses;
 mod translated_names;

@@ -8,6 +8,7 @@ use agora_domain::{
     document::DocumentId,
     fields::FieldValues,
     pricing::{DeliveryDays, FlashSale, MissedBalance},
+    reviews::ProductRating,
     shop::{ConsumerRules, ShopLanguage},
 };
 use schemars::JsonSchema;
@@ -17,6 +18,7 @@ use crate::{
     look_json::{StorefrontContact, StorefrontLook},
     price_note::PriceNote,
     rows::{CategoryId, ProductId, ShownAvailability},
+    stars::average,
 };
 
 #[derive(Serialize, JsonSchema)]
@@ -106,10 +108,34 @@ pub struct StorefrontPicture {
     pub large_url: String,
 }
 
+#[derive(Serialize, JsonSchema)]
+pub struct StorefrontRating {
+    /// The mean of the stars, with one decimal.
+    average: f64,
+    /// The number of published reviews.
+    count: u64,
+    /// The numbers of those with one to five stars.
+    by_stars: [u64; 5],
+    /// The number of those that were imported.
+    unverified: u64,
+    /// The number of those with pictures.
+    with_pictures: u64,
+}
+
+impl From<ProductRating> for StorefrontRating {
+    fn from(rating: ProductRating) -> Self {
+        let ProductRating { by_stars, unverified, with_pictures, .. } = rating;
+        Self { average: average(&rating), count: rating.count(), by_stars, unverified, with_pictures }
+    }
+}
+
 /// A product in a list.
 #[derive(Serialize, JsonSchema)]
 pub struct StorefrontTile<'a> {
     pub id: ProductId,
+    /// Absent without published reviews.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rating: Option<StorefrontRating>,
     /// The product's current name in addresses.
     pub slug: &'a str,
     pub title: &'a str,
@@ -201,6 +227,9 @@ pub struct StorefrontAttribute {
 #[derive(Serialize, JsonSchema)]
 pub struct StorefrontProduct<'a> {
     pub id: ProductId,
+    /// Absent without published reviews.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rating: Option<StorefrontRating>,
     /// The product's current name in addresses.
     pub slug: &'a str,
     pub title: &'a str,

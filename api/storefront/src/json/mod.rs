@@ -8,6 +8,7 @@ mod fields;
 mod home;
 mod pages;
 mod parameters;
+mod reviews;
 mod views;
 mod words;
 
@@ -34,7 +35,8 @@ use agora_api_base::{
     web::{serve_text, shop_address},
 };
 use agora_domain::{
-    SkuId, Uid, catalogue::Category, fields::FieldOwner, id::PrefixedId, people::Permission, shop::ShopLanguage,
+    SkuId, Uid, catalogue::Category, fields::FieldOwner, id::PrefixedId, people::Permission, reviews::ReviewFilter,
+    shop::ShopLanguage,
 };
 use agora_views::ViewExtent;
 use http::{
@@ -52,6 +54,7 @@ use self::{
     home::{HomeShelves, StorefrontHome},
     pages::{StorefrontPage, StorefrontPages},
     parameters::{PAGE_PRODUCTS_MAX, parameter},
+    reviews::StorefrontReviewPage,
     views::{CatalogueJson, property, variant_name},
 };
 use crate::{
@@ -60,7 +63,8 @@ use crate::{
     language,
     list_choice::ListChoice,
     own_frame::OwnFrame,
-    rows::{CategoryId, StoreRows, TILES_MAX, or_standby_rows},
+    reviews::{REVIEWS_MAX, ShownReviews},
+    rows::{CategoryId, ShownProduct, StoreRows, TILES_MAX, or_standby_rows},
     tiles::TilePage,
 };
 
@@ -114,6 +118,10 @@ fn endpoints() -> Vec<Endpoint> {
         Endpoint::get("/api/v2/storefront/products/{slug}", Access::Visitor, "getStorefrontProduct", product)
             .about("Returns a published product with its variants and the buyer's prices.")
             .returns::<StorefrontProduct>(),
+        Endpoint::get("/api/v2/storefront/products/{slug}/reviews", Access::Visitor, "listStorefrontReviews", reviews)
+            .about("Lists the published reviews of a product, ten at a time, the most recently written first.")
+            .reads(&["only", "cursor"])
+            .returns::<StorefrontReviewPage>(),
         Endpoint::get("/api/v2/storefront/variants", Access::Visitor, "listStorefrontVariants", variants)
             .about("Returns the titles and named options of SKUs, for the lines of a cart or an order.")
             .reads(&["sku_ids"])
@@ -312,13 +320,35 @@ async fn products(call: Call) -> ApiResult<Reply> {
     .await
 }
 
+fn product_at(rows: &StoreRows, slug: &str) -> ApiResult<ShownProduct> {
+    let missing = || Problem::not_found("product", slug.chars().take(SLUG_SHOWN_CHARS_MAX).collect::<String>());
+    rows.product(slug)?.ok_or_else(missing)
+}
+
 async fn product(call: Call) -> ApiResult<Reply> {
     let slug = call.param("slug").to_owned();
     answer(&call, 0, move |_, shown| {
-        let missing = || Problem::not_found("product", slug.chars().take(SLUG_SHOWN_CHARS_MAX).collect::<String>());
-        let mut product = shown.rows.product(&slug)?.ok_or_else(missing)?;
+        let mut product = product_at(shown.rows, &slug)?;
         shown.rows.explain(&mut product, |_| true)?;
         Ok(json_text(&shown.product(&product)?))
+    })
+    .await
+}
+
+async fn reviews(call: Call) -> ApiResult<Reply> {
+    let query = call.query()?;
+    let slug = call.param("slug").to_owned();
+    let filter = query.read_given("only", "one of all, pictures, 1, 2, 3, 4, 5", ReviewFilter::parse)?;
+    let filter = filter.unwrap_or(ReviewFilter::All);
+    let list = format!("reviews {slug} {}", filter.name());
+    let cursor = call.cursor(&query, &list)?;
+    let skipped = cursor.map_or(0, |cursor| cursor.after as usize);
+
+    answer(&call, cursor.map_or(0, |cursor| cursor.index), move |api, shown| {
+        let found = ShownReviews::read(shown.rows, product_at(shown.rows, &slug)?.id, filter, skipped)?;
+        let next = Cursor { after: (skipped + REVIEWS_MAX) as u128, index: shown.rows.index() };
+        let next_cursor = found.as_ref().filter(|found| found.has_more).map(|_| api.cursors.seal(&list, next));
+        Ok(json_text(&StorefrontReviewPage::new(shown, found, next_cursor)))
     })
     .await
 }

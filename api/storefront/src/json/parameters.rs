@@ -35,6 +35,7 @@ pub fn parameter(name: &str) -> Option<Value> {
             "Values of `filter` in `properties`, separated by `|`. One variant must have one value of each property. \
              An own integer field also takes a range, such as `fields.blade_cm:5..9` or `fields.blade_cm:5..`.",
         ),
+        "only" => about(one_of(&["all", "pictures", "1", "2", "3", "4", "5"]), "Selects reviews by pictures or stars."),
         "price_gte" => amount("Minimum price for guests, in minor units."),
         "price_lte" => amount("Maximum price for guests, in minor units."),
         "properties" => switch("Adds the values of options and attributes, with their numbers of products."),

@@ -137,6 +137,7 @@ impl CatalogueJson<'_> {
     pub fn tile<'a>(&self, tile: &'a ProductTile) -> StorefrontTile<'a> {
         StorefrontTile {
             id: tile.id,
+            rating: tile.rating.map(Into::into),
             slug: &tile.slug,
             title: &tile.title,
             url: self.url(&tile.path),
@@ -162,6 +163,7 @@ impl CatalogueJson<'_> {
         let person = maker.and_then(|maker| maker.responsible_person.as_ref());
         Ok(StorefrontProduct {
             id: product.id,
+            rating: self.rows.rating(product.id)?.map(Into::into),
             slug: &content.slug,
             title: &content.title,
             url: self.url(&product_path(&content.slug)),

@@ -34,6 +34,7 @@ pub enum AutomationObstacle {
     NoTemplate,
     NoWebhook,
     NoCoupons,
+    ReviewsOff,
 }
 
 pub fn obstacle_of(api: &ApiState, view: &ReadView, automation: &Automation) -> ApiResult<Option<AutomationObstacle>> {
@@ -73,6 +74,8 @@ fn of_step(
     }
     match step.action {
         AutomationAction::MessageStaff => of_message(api, view, Scene::AutomationStaff),
+        AutomationAction::RequestReview if !view.review_settings()?.enabled => Ok(Some(AutomationObstacle::ReviewsOff)),
+        AutomationAction::RequestReview => of_message(api, view, Scene::ReviewRequest),
         AutomationAction::MessageBuyer => of_message(api, view, Scene::AutomationBuyer),
         _ => Ok(None),
     }

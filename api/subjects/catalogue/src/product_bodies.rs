@@ -8,7 +8,7 @@ use std::{
 use agora_api_base::{
     request::{
         check::{Check, check_window_bound},
-        inputs::{FreeText, GivenId, Label, List, Markdown, Omittable, Ranged, Unchecked},
+        inputs::{FreeText, GivenId, GivenPictureHash, Label, List, Markdown, Omittable, Ranged, Unchecked},
     },
     response::{money::GivenMoney, problem::ApiResult, time::ShopZone},
 };
@@ -24,7 +24,6 @@ use agora_domain::{
     document::DocumentId,
     fields::GivenValues,
     id::PrefixedId,
-    media::PictureHash,
     money::AMOUNT_MINOR_MAX,
     sku::QUANTITY_UNITS_MAX,
 };
@@ -174,22 +173,6 @@ impl Unchecked for PictureBody {
             hash: check.value(format_args!("{at}/hash"), self.hash),
             alt: check.value(format_args!("{at}/alt"), self.alt),
         })
-    }
-}
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(transparent)]
-#[schemars(inline, with = "PictureHash")]
-struct GivenPictureHash(String);
-
-impl Unchecked for GivenPictureHash {
-    type Valid = String;
-
-    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<String> {
-        if self.0.len() != 64 || !self.0.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f')) {
-            check.wrong(at, "INVALID", "must be a hash of 64 hexadecimal digits");
-        }
-        Some(self.0)
     }
 }
 

@@ -36,6 +36,14 @@ pub fn messages(
                 let Some(order) = view.order(run.order_id)? else { continue };
                 Notification { customer_id: Some(order.account), ..draft(Scene::AutomationBuyer) }
             }
+            AutomationAction::RequestReview => match view.order(run.order_id)? {
+                Some(order)
+                    if !order.is_sale_undone() && view.awaits_review(&order, run.steps[position].at.ms())? =>
+                {
+                    Notification { customer_id: Some(order.account), ..draft(Scene::ReviewRequest) }
+                }
+                _ => continue,
+            },
             _ => continue,
         };
         all.push(Notification {
@@ -73,6 +81,14 @@ pub fn is_declined_offer(view: &ReadView, message: &Notification) -> ApiResult<b
     let position = position_of(message).unwrap_or(0);
     let has_coupon = |run: AutomationRun| run.steps.iter().take(position).any(|taken| taken.coupon_id.is_some());
     Ok(view.content::<AutomationRun>(id.uid())?.is_some_and(has_coupon))
+}
+
+/// Whether a message requests a review that its buyer has declined, or lacks a consent that the shop requires.
+pub fn is_unwanted_request(view: &ReadView, message: &Notification) -> ApiResult<bool> {
+    let Some(buyer) = message.customer_id.filter(|_| message.scene == Scene::ReviewRequest) else { return Ok(false) };
+    let needs_consent =
+        matches!(message.medium, Medium::Email | Medium::Sms) && view.review_settings()?.requests_need_consent;
+    Ok(!consent_of(view, buyer, message.medium)?.unwrap_or(!needs_consent))
 }
 
 fn position_of(message: &Notification) -> Option<usize> {

@@ -109,6 +109,10 @@ pub fn facts(
         }
         Scene::OrderPaid | Scene::OrderNew => order.map(|order| Variables { amount: Some(order.payable()), ..facts }),
         Scene::OrderCompleted | Scene::VatKept => order.map(|_| facts),
+        Scene::ReviewRequest => {
+            let is_awaited = order.map_or(Ok(false), |order| view.awaits_review(&order, api.shop.wall_ms()))?;
+            (is_awaited || message.status != NotificationStatus::Pending).then_some(facts)
+        }
         // Like the order's page, the message does not repeat what staff have written about the step.
         Scene::OrderCancelled => order.map(|order| {
             let has_expired = order.steps.last().is_some_and(|step| step.cause == Cause::Expired);

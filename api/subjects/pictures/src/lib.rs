@@ -16,6 +16,7 @@ mod files;
 pub mod intake;
 mod jobs;
 mod members;
+pub mod order_photos;
 pub mod photo_links;
 mod progress;
 mod routes;

@@ -8,7 +8,7 @@ use agora_api_base::{
     response::problem::ApiResult,
     state::ApiState,
 };
-use agora_domain::{AccountId, Uid, media::MediaFile};
+use agora_domain::{AccountId, Uid, media::MediaFile, reviews::Review};
 
 /// Makes and checks the links.
 #[derive(Clone)]
@@ -35,7 +35,8 @@ impl PhotoLinks {
     /// 500 for storage errors.
     pub fn admits(&self, rows: &ReadView, file: &MediaFile, query: &str) -> ApiResult<bool> {
         let Some(order) = file.order_id else { return Ok(true) };
-        if !rows.aftersale_settings()?.private_photos {
+        let is_published = rows.latest::<Review>(Review::showing(&file.hash))?.is_some();
+        if is_published || !rows.aftersale_settings()?.private_photos {
             return Ok(true);
         }
         let token = query.split('&').find_map(|pair| pair.strip_prefix("token="));

@@ -38,6 +38,7 @@ use agora_domain::{
     id::PrefixedId,
     payments::{CreditStatus, Refund, RefundStatus, Reversal, WalletCredit},
     people::Permission,
+    reviews::{Review, ReviewStatus},
     time::{DAY_MS, HOUR_MS, MINUTE_MS, Timestamp},
 };
 use agora_views::ShopTables;
@@ -157,6 +158,9 @@ struct TasksView {
     /// Runs of automations that have failed, and wait for staff.
     #[serde(skip_serializing_if = "Option::is_none")]
     automation_runs_failed: Option<u64>,
+    /// Reviews that wait to be published or rejected.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reviews_to_moderate: Option<u64>,
     /// Cases of withdrawals whose time to refund is over, or ends within two days.
     #[serde(skip_serializing_if = "Option::is_none")]
     revocations_to_refund: Option<u64>,
@@ -348,6 +352,11 @@ async fn tasks(call: Call) -> ApiResult<Reply> {
         enquiries_open: waiting::<Enquiry>(&rows, Enquiry::OPEN, call.may(Permission::CustomersRead))?,
         revocations_open: waiting::<OrderRevocation>(&rows, OrderRevocation::OPEN, has_orders)?,
         automation_runs_failed: waiting::<AutomationRun>(&rows, AutomationRun::FAILED, has_orders)?,
+        reviews_to_moderate: waiting::<Review>(
+            &rows,
+            Review::with_status(ReviewStatus::Pending),
+            call.may(Permission::CatalogRead),
+        )?,
         reversals_to_review: waiting::<Reversal>(&rows, Reversal::TO_REVIEW, has_payments)?,
         vat_checks_to_review: waiting::<VatCheck>(&rows, VatCheck::TO_REVIEW, has_orders)?,
         refunds_to_approve: waiting::<Refund>(&rows, Refund::with_status(RefundStatus::Requested), has_payments)?,

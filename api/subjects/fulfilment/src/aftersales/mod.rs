@@ -13,11 +13,9 @@ use agora_api_base::{
     access::{auth::Access, permissions::OpenTo},
     endpoint::Endpoint,
     request::parameters,
-    response::{
-        page::PageView,
-        schema::{about, order_no},
-    },
+    response::page::PageView,
 };
+use agora_api_pictures::order_photos;
 use agora_domain::{
     aftersales::{CaseStatus, CaseStep, CaseType},
     people::Permission,
@@ -47,9 +45,9 @@ pub fn endpoints() -> Vec<Endpoint> {
             .open_to(OpenTo::AlsoOrderToken)
             .about("Stores a photo for a case of an order, scaled down and without metadata. The body is the picture.")
             .reads(&["order_no"])
-            .describes(photo_parameter)
+            .describes(order_photos::parameter)
             .takes_file()
-            .creates::<photos::CasePhoto>(),
+            .creates::<order_photos::OrderPhoto>(),
         Endpoint::write(Method::POST, PATH, "createAftersale", writes::open)
             .needs(Permission::AftersalesWrite)
             .open_to(OpenTo::AlsoOrderToken)
@@ -85,10 +83,6 @@ pub fn endpoints() -> Vec<Endpoint> {
     ];
     all.extend(steps().into_iter().chain(settings::endpoints()));
     all
-}
-
-fn photo_parameter(name: &str) -> Option<Value> {
-    (name == "order_no").then(|| parameters::required(about(order_no(), "The order that the photo is for.")))
 }
 
 fn list_parameter(name: &str) -> Option<Value> {

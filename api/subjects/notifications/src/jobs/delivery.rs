@@ -12,7 +12,7 @@ use agora_domain::{
 
 use super::occasions::Occasion;
 use crate::{
-    automations::is_declined_offer,
+    automations::{is_declined_offer, is_unwanted_request},
     recipients::{address_of, is_robot},
     templates::can_render,
 };
@@ -102,5 +102,7 @@ fn is_reachable(api: &ApiState, view: &ReadView, message: &Notification) -> ApiR
             && address_of(view, message)?.is_some()
             && can_render(api, view, message.scene, message.medium, ShopLanguage::default())?);
     }
-    Ok(address_of(view, message)?.is_some() && !is_declined_offer(view, message)?)
+    Ok(address_of(view, message)?.is_some()
+        && !is_declined_offer(view, message)?
+        && !is_unwanted_request(view, message)?)
 }

@@ -40,6 +40,7 @@ use agora_domain::{
     payments::{Payment, Refund},
     people::SessionDocument,
     pricing::Coupon,
+    reviews::Review,
 };
 use base64::{Engine, engine::general_purpose::STANDARD};
 use schemars::JsonSchema;
@@ -52,6 +53,7 @@ use crate::customer_notes::kind::CustomerNote;
 const PROFILE: &str = "registration email new_email email_verified phone language status level addresses accepts_marketing accepts_sms_marketing tax_exemptions";
 const PAST_ORDER: &str = "source number email name phone placed_at payment_status shipping_status lines currency \
     total_minor refunded_minor shipping_address billing_address payment_method parcels";
+const REVIEW: &str = "product_id rating title text author_name pictures written_at status rejection_reason reply";
 const CART: &str = "lines destination fields";
 const INVOICE: &str = "type number issued_on currency gross_minor buyer/name buyer/company buyer/address_lines";
 
@@ -65,9 +67,9 @@ pub struct PersonalDataFile {
     /// The account and those of its guest orders, with profile, sign-ins, messages, coupons and
     /// past orders.
     pub accounts: Vec<Map<String, Value>>,
-    /// Each with its addresses, payments, parcels, refunds, cases and invoices.
+    /// Each with its addresses, payments, parcels, refunds, cases, reviews and invoices.
     pub orders: Vec<Map<String, Value>>,
-    /// Those of after-sales cases, each with its `hash`, `media_type` and bytes in `base64`.
+    /// Those of after-sales cases and reviews, each with its `hash`, `media_type` and bytes in `base64`.
     pub photos: Vec<Map<String, Value>>,
 }
 
@@ -169,6 +171,7 @@ impl ExportReader<'_> {
             shown["cart_reminders"] =
                 self.list::<CartReminder>(CartReminder::to_address(email), "title restored_at")?;
             shown["enquiries"] = self.list::<Enquiry>(Enquiry::of_mailbox(email), "name email text")?;
+            shown["imported_reviews"] = self.list::<Review>(Review::of_mailbox(email), REVIEW)?;
             shown["revocations"] =
                 self.list::<OrderRevocation>(OrderRevocation::of_mailbox(email), "name stated_no items reply")?;
         }
@@ -244,6 +247,7 @@ impl ExportReader<'_> {
             "refunds": self.list::<Refund>(Refund::of_order(id), "status amount")?,
             "cases": self.list::<Aftersale>(Aftersale::of_order(id), "type status reason evidence amount")?,
             "revocations": self.list::<OrderRevocation>(OrderRevocation::of_order(id), "status name email items lines")?,
+            "reviews": self.list::<Review>(Review::of_order(id), REVIEW)?,
             "invoices": self.list::<Invoice>(Invoice::of_order(id), INVOICE)?,
         });
         if self.is_for_staff {

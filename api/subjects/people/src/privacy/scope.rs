@@ -22,6 +22,7 @@ use agora_domain::{
     order::Part,
     people::{Actor, email_key},
     privacy::Erasure,
+    reviews::Review,
     rewrite::RewrittenEntity,
     time::{DAY_MS, Timestamp},
     transaction::StoredAnswer,
@@ -36,8 +37,8 @@ use super::{
 };
 
 /// The realms of the claims whose names describe a person. An erasure releases them.
-const PERSONAL_REALMS: [&str; 5] =
-    ["customer_code", "customer_external", "identity_code", "notification_code", "restock_request_code"];
+const PERSONAL_REALMS: [&str; 6] =
+    ["customer_code", "customer_external", "identity_code", "notification_code", "restock_request_code", "review_code"];
 
 #[derive(Default)]
 pub struct ErasureScope {
@@ -180,6 +181,14 @@ impl ErasureScope {
         let present = view.document_of_any_kind(*id)?.map(|document| parse(&document.body)).transpose()?;
         if present.and_then(|present| self.is_owner(kind, &present)) != Some(false) {
             self.has_late_finds |= self.ids.insert(*id) && *version > 1;
+        }
+        // The pictures of an imported review have no order.
+        if *number == Review::KIND.number {
+            for hash in content["pictures"].as_array().into_iter().flatten().filter_map(Value::as_str) {
+                if let Some(file) = view.document_by_code::<MediaFile>(hash)? {
+                    self.has_late_finds |= self.ids.insert(file.id);
+                }
+            }
         }
         let order = content["order_id"].as_str().and_then(id_in);
         for hash in content["evidence"].as_array().into_iter().flatten().filter_map(Value::as_str) {
