@@ -12,6 +12,7 @@ export const pages = [
   ['/shipments/late', () => import('../pages/shipments.js')],
   ['/shipments/parcels', () => import('../pages/shipments/parcels.js')],
   ['/shipments/:id', () => import('../pages/shipment.js')],
+  ['/reviews', () => import('../pages/reviews.js')],
   ['/newsletter', () => import('../pages/newsletter.js')],
   ['/product-feeds', () => import('../pages/product-feeds.js')],
   ['/automations', () => import('../pages/automations.js')],

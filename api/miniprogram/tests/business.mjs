@@ -27,8 +27,8 @@ export async function lookAt(phone, text, name) {
 }
 
 /** @param {Phone} phone */
-export async function addPhoto(phone) {
-  const [chooser] = await Promise.all([phone.page.waitForEvent('filechooser'), phone.tap('上传凭证')]);
+export async function addPhoto(phone, label = '上传凭证') {
+  const [chooser] = await Promise.all([phone.page.waitForEvent('filechooser'), phone.tap(label)]);
   await chooser.setFiles(fileURLToPath(new URL('../../../node/src/demo/pictures/leaves.webp', import.meta.url)));
   await phone.see('删除照片');
 }

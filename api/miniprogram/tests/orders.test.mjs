@@ -72,6 +72,30 @@ test('before the shipment, a buyer changes the address, asks for a fapiao, and a
   assert.deepEqual([request.type, request.shipped, request.amount], ['REFUND_ONLY', false, cny(6_800)]);
 });
 
+test('a buyer reviews a product with a photo, changes the review, and finds it below the product', async t => {
+  const phone = await newBuyer(t);
+  await api('PUT', '/settings/reviews', { enabled: true, needs_approval: false });
+  const no = await placeOrder(phone.id, tea.sku);
+  await payOrder(no);
+  await api('POST', `/orders/${no}/ship`, {});
+
+  await phone.open(`/orders/detail?no=${no}`);
+  await tapAll(phone, '去评价', '5 星');
+  await phone.fill('说说您的使用感受（选填）', '松烟香很足');
+  await addPhoto(phone, '上传照片');
+  await lookAt(phone, '将公开显示', 'review-form');
+  await phone.tap('提交评价');
+  await phone.see('已发布');
+  await tapAll(phone, '4 星', '提交评价');
+  await phone.see('修改');
+
+  await phone.open(`/pages/product/index?id=${tea.id}`);
+  await tapAll(phone, '4.0 分', '有图（1）');
+  await lookAt(phone, '松烟香很足', 'reviews');
+  await phone.tap('5 星（0）');
+  await phone.see('暂无评价');
+});
+
 test('a buyer opens the invoice', async t => {
   const phone = await newBuyer(t);
   const seller = { seller_name: 'Tea Ltd', seller_address: 'Road 1', tax_no: '143/123/45678', exemption_note: 'Exempt' };

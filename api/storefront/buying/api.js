@@ -40,10 +40,10 @@ export const ignore =
 /** @param {number} ms */
 export const sleep = ms => new Promise(done => setTimeout(done, ms));
 
-/** @typedef {{ body?: object, token?: string, key?: string, index?: number, consistency?: 'local' | 'bounded' }} Options */
+/** @typedef {{ body?: object, token?: string, key?: string, version?: '*', index?: number, consistency?: 'local' | 'bounded' }} Options */
 
 /** @param {string} method @param {string} path @param {Options} options */
-async function exchange(method, path, { body, token, key, index, consistency }) {
+async function exchange(method, path, { body, token, key, version, index, consistency }) {
   // Nodes of release 0.8 answer in Chinese unless they know one of the languages.
   const headers = new Headers({ 'Accept-Language': `${lang.value}, en` });
   const content = body instanceof Blob ? body : JSON.stringify(body);
@@ -51,6 +51,7 @@ async function exchange(method, path, { body, token, key, index, consistency }) 
   if (token) headers.set('Authorization', `Bearer ${token}`);
   if (index) headers.set('Min-Index', String(index));
   if (consistency) headers.set('Consistency', consistency);
+  if (version) headers.set('If-Match', version);
   if (key) headers.set('Idempotency-Key', key);
   for (let attempt = 1; ; attempt += 1) {
     let problem;
@@ -140,6 +141,9 @@ export const calculate = (path, body, token) => request('POST', path, { body, to
 
 /** @param {string} path @param {Blob} file @param {string} [token] of a guest */
 export const upload = (path, file, token) => request('POST', path, { body: file, token, key: uuid() });
+
+/** Deletes any version of a resource. @param {string} path @param {string} [token] of a guest */
+export const remove = (path, token) => request('DELETE', path, { token, key: uuid(), version: '*' });
 
 /** Sends a POST under a key that the caller keeps. @param {string} key @param {string} path @param {object} body */
 export const sendUnder = (key, path, body) => request('POST', path, { body, key });

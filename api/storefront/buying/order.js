@@ -23,6 +23,7 @@ import { Due } from './pay.js';
 import { lateTransferText, paymentMethod } from './payment.js';
 import { isLikeTransfer } from './scenes.js';
 import { AccountRequest, Refunds } from './refunds.js';
+import { OrderReviews } from './reviews.js';
 import { reportPurchase } from './shop-events.js';
 import { OrderWithdrawal, WithdrawalNotice, WithdrawalPeriod } from './withdrawal.js';
 
@@ -70,8 +71,8 @@ function refundText({ refund_due, payment_status, payment_provider, history }) {
   return isLikeTransfer(payment_provider) && history.at(-1).cause === 'EXPIRED' ? lateTransferText() : t('Nothing was charged.');
 }
 
-/** @param {{ first: any, bank: string, transfers?: string, cash?: string, giftCards?: string, methods: string, regions: string, country: string, destinations: string, billing?: string }} props */
-function Order({ first, bank, transfers, cash, giftCards, methods, regions, country, destinations, billing }) {
+/** @param {{ first: any, bank: string, transfers?: string, cash?: string, giftCards?: string, methods: string, regions: string, country: string, destinations: string, billing?: string, reviews?: string }} props */
+function Order({ first, bank, transfers, cash, giftCards, methods, regions, country, destinations, billing, reviews }) {
   const { order, reload, reloadAll, catchUp, isLive } = useLiveOrder(first);
   useLayoutEffect(() => reportPurchase(order), [order]);
   const { isBusy, problem, on } = useAction();
@@ -206,6 +207,7 @@ function Order({ first, bank, transfers, cash, giftCards, methods, regions, coun
         ${order.cases.map((/** @type {any} */ one, /** @type {number} */ at) => html`
           <${CasePanel} key=${one.id} one=${one} number=${order.cases.length - at} token=${token} onChange=${reload} />
         `)}
+        ${reviews !== undefined && !isUnshipped && !paysOnly() && html`<${OrderReviews} order=${order} />`}
         <${Parcels} of=${order.parcels} order=${order} />
       </div>
       <${AccountRequest} order=${order} />

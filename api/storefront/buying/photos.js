@@ -1,4 +1,4 @@
-// Photos for an after-sales request.
+// Photos for an after-sales request or a review.
 
 import { Icon, Tool } from '../../console/components/basic.js';
 import { t } from '../../console/lib/i18n.js';
@@ -34,19 +34,23 @@ export const Photos = ({ of, onRemove, children }) => html`
   </ul>
 `;
 
-/** Returns the field for photos, and the hashes of those that are uploaded. @param {string} no @param {string} [token] */
-export function usePhotos(no, token) {
-  const [photos, setPhotos] = useState(/** @type {import('../../console/types').CasePhoto[]} */ ([]));
+/**
+ * Returns the field for photos, and the hashes of those that are uploaded.
+ * @param {string} no @param {string} [token]
+ * @param {{ path?: string, most?: number, note?: string, initial?: import('../../console/types').CasePhoto[] }} [options]
+ */
+export function usePhotos(no, token, { path = '/aftersales/photos', most = PHOTOS_MAX, note, initial = [] } = {}) {
+  const [photos, setPhotos] = useState(initial);
   const hashes = photos.map(one => one.hash);
   const { isBusy, problem, run } = useAction();
   /** @param {{ target: HTMLInputElement }} event */
   const add = ({ target }) =>
     run(async () => {
-      const files = [...(target.files ?? [])].slice(0, PHOTOS_MAX - hashes.length);
+      const files = [...(target.files ?? [])].slice(0, most - hashes.length);
       // Otherwise the same file could not be chosen again.
       target.value = '';
       for (const file of files) {
-        const photo = await upload(`/aftersales/photos?order_no=${no}`, await scaled(file), token);
+        const photo = await upload(`${path}?order_no=${no}`, await scaled(file), token);
         setPhotos(known => [...known.filter(one => one.hash !== photo.hash), photo]);
       }
     });
@@ -54,7 +58,7 @@ export function usePhotos(no, token) {
     <${Photos}
       of=${photos.map(one => one.url)}
       onRemove=${(/** @type {string} */ url) => setPhotos(photos.filter(one => one.url !== url))}>
-      ${hashes.length < PHOTOS_MAX && html`
+      ${hashes.length < most && html`
         <li>
           <label>
             <${Icon} name=${isBusy ? 'upload' : 'image-plus'} />
@@ -64,7 +68,7 @@ export function usePhotos(no, token) {
         </li>
       `}
     <//>
-    <p class="small faint">${t('Up to {n} photos. They help us to decide quickly.', { n: PHOTOS_MAX })}</p>
+    <p class="small faint">${note ?? t('Up to {n} photos. They help us to decide quickly.', { n: most })}</p>
     <${Failure} of=${problem} />
   `;
   return { hashes, isBusy, field };

@@ -46,6 +46,14 @@ export const templates = () => ({
       ],
     },
   },
+  rating: {
+    about: t('Asks the buyer for a review five days after the delivery.'),
+    automation: {
+      name: t('Review request'),
+      trigger: 'order.delivered',
+      steps: [{ action: 'WAIT', duration: '5d' }, { action: 'REQUEST_REVIEW' }],
+    },
+  },
   stuck: {
     about: t('Tells you if a parcel has not moved for five days.'),
     automation: {

@@ -50,6 +50,12 @@ export const actions = () => ({
   },
   MESSAGE_STAFF: { name: t('Notify staff'), icon: 'bell', ...message() },
   MESSAGE_BUYER: { name: t('Write to the buyer'), icon: 'inbox', ...message() },
+  REQUEST_REVIEW: {
+    name: t('Ask for a review'),
+    icon: 'star',
+    help: t('It is sent only if the buyer can still review a product. You can edit its text under Messages.'),
+    needs: 'notifications:write',
+  },
   GIVE_COUPON: {
     name: t('Give a coupon'),
     icon: 'ticket',
@@ -91,6 +97,7 @@ export const reasons = () => ({
   NO_CHANNEL: t('No channel sends its message. Set one up under Messages, and tick the message from an automation.'),
   NO_TEMPLATE: t('WeChat, Alipay or Aliyun needs an approved template for its message. Enter one, or untick the message there.'),
   NO_WEBHOOK: t('Its webhook is deleted or disabled, or may not read orders.'),
+  REVIEWS_OFF: t('Reviews are off: buyers neither see nor write any.'),
   NO_COUPONS: t('Its coupons are used up, deleted or not available now.'),
 });
 

@@ -18,6 +18,7 @@ export const scenesByAudience = () => ({
     'order.vat_kept': [t('VAT not refunded'), t('In the EU, staff keep the tax after a late check of a VAT ID.')],
     'invoice.issued': [t('Invoice by e-mail'), t('An invoice or a credit note is issued. It is attached.')],
     'aftersale.updated': [t('After-sales update'), t('A request is made, decided or closed.')],
+    'review.request': [t('Review request'), t('An automation asks the buyer for a review.')],
     'automation.buyer': [t('Message from an automation'), t('An automation writes to the buyer.')],
     'gift_card.issued': [t('Gift card code'), t('A gift card is paid for, or you issue one.')],
     'stock.back': [t('Back-in-stock notice'), t('A product that the buyer waits for is available again.')],

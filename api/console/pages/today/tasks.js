@@ -449,6 +449,12 @@ export function Tasks({ of }) {
       to: href('/automations'),
       icon: 'zap',
     },
+    {
+      count: of.reviews_to_moderate,
+      label: t('review to moderate|reviews to moderate', { n: of.reviews_to_moderate }),
+      to: href('/reviews', { status: 'PENDING' }),
+      icon: 'star',
+    },
     useOrdersToRefund(of, failed),
     ...tasks,
     ...agentTasks(of),

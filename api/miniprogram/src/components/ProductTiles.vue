@@ -20,6 +20,9 @@ const FLAGS: Record<string, string> = { PRESALE: '预售', BACKORDER: '可预订
       </view>
       <view class="words grow stack tight between">
         <view class="clamp">{{ tile.title }}</view>
+        <view v-if="tile.rating && layout !== 'strip'" class="small dim">
+          ★ {{ tile.rating.average.toFixed(1) }} · {{ tile.rating.count }} 条评价
+        </view>
         <view v-if="tile.price" class="row tight">
           <view class="prices grow row tight wrap">
             <AppPrice :value="tile.price" :size="17" />

@@ -2,7 +2,10 @@
 <script setup lang="ts">
 import { PHOTOS_MAX, choosePhotos } from './photos';
 
-const props = defineProps<{ paths: string[]; editable?: boolean }>();
+const props = withDefaults(defineProps<{ paths: string[]; editable?: boolean; noun?: string; most?: number }>(), {
+  noun: '凭证',
+  most: PHOTOS_MAX,
+});
 const emit = defineEmits<{ change: [paths: string[]] }>();
 
 const enlarge = (current: string) => uni.previewImage({ urls: [...props.paths], current });
@@ -13,7 +16,7 @@ const remove = (path: string) =>
   );
 
 async function add() {
-  const chosen = await choosePhotos(PHOTOS_MAX - props.paths.length);
+  const chosen = await choosePhotos(props.most - props.paths.length);
   emit('change', [...props.paths, ...chosen]);
 }
 </script>
@@ -21,12 +24,12 @@ async function add() {
 <template>
   <view class="row wrap">
     <view v-for="path in paths" :key="path" class="frame">
-      <image class="photo thumb" :src="path" mode="aspectFill" aria-label="凭证" @click="enlarge(path)" />
+      <image class="photo thumb" :src="path" mode="aspectFill" :aria-label="noun" @click="enlarge(path)" />
       <view v-if="editable" class="remove small" aria-label="删除照片" @click="remove(path)"><view class="icon i-x" /></view>
     </view>
-    <view v-if="editable && paths.length < PHOTOS_MAX" class="photo add stack tight small dim" @click="add">
+    <view v-if="editable && paths.length < most" class="photo add stack tight small dim" @click="add">
       <view class="icon i-camera title" />
-      上传凭证
+      上传{{ noun }}
     </view>
   </view>
 </template>

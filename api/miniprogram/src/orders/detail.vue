@@ -37,7 +37,7 @@ const page = usePage(async ({ no: order_no = '' }) => {
 
   const mayMove = !hasShipped(order) && !hasEnded(order) && order.status !== 'ON_HOLD';
   const mayHaveCase = hasShipped(order) || (order.payment_status === 'PAID' && !hasEnded(order) && !order.replaces);
-  const [parcels, refunds, cases, returnable, addresses, billing, invoices, cards] = await Promise.all([
+  const [parcels, refunds, cases, returnable, addresses, billing, invoices, reviewable, cards] = await Promise.all([
     loadParcels(order),
     call('GET /refunds', { query }),
     order.aftersales && call('GET /aftersales', { query }),
@@ -45,6 +45,7 @@ const page = usePage(async ({ no: order_no = '' }) => {
     mayMove ? call('GET /me/addresses') : undefined,
     loadBilling(order_no),
     call('GET /invoices', { query }),
+    hasShipped(order) ? call('GET /orders/{order_no}/reviewable', { path }) : undefined,
     order.has_gift_cards ? call('GET /orders/{order_no}/gift-cards', { path }) : undefined,
   ]);
   return {
@@ -57,6 +58,7 @@ const page = usePage(async ({ no: order_no = '' }) => {
     billing,
     invoices: invoices.data,
     cards: cards?.data ?? [],
+    reviewable: reviewable?.products ?? [],
   };
 });
 usePolling(
@@ -137,6 +139,11 @@ const move = (address: Address) =>
       <view v-for="one in page.data.cases" :key="one.id" class="card row" @click="go('/orders/case', { id: one.id })">
         <view class="grow">{{ kindOf(one).label }}</view>
         <view class="accent">{{ caseStanding(one).label }}</view>
+        <view class="icon i-chevron-right dim" />
+      </view>
+      <view v-if="page.data.reviewable.length" class="card row" @click="go('/orders/review', { no: order.order_no })">
+        <view class="grow">商品评价</view>
+        <view class="accent">{{ page.data.reviewable.every(one => one.review) ? '查看评价' : '去评价' }}</view>
         <view class="icon i-chevron-right dim" />
       </view>
       <view class="card stack">

@@ -1,4 +1,4 @@
-// The photos of an after-sales request.
+// The photos of an after-sales request or a review.
 
 import { call } from '@/lib/api';
 import { explainRefusal } from '@/lib/permissions';
@@ -21,12 +21,13 @@ export async function choosePhotos(count: number): Promise<string[]> {
 }
 
 /** Returns a function that gives the hashes of files. A repeated request uploads none again, and so keeps its key. */
-export function photoUploader(): (order_no: string, paths: string[]) => Promise<string[]> {
-  const hashes: Record<string, string> = {};
-
+export function photoUploader(
+  route: 'POST /aftersales/photos' | 'POST /reviews/photos' = 'POST /aftersales/photos',
+  hashes: Record<string, string> = {},
+): (order_no: string, paths: string[]) => Promise<string[]> {
   return async (order_no, paths) => {
     for (const path of paths) {
-      hashes[path] ??= (await call('POST /aftersales/photos', { query: { order_no }, bytes: await bytesOf(path) })).hash;
+      hashes[path] ??= (await call(route, { query: { order_no }, bytes: await bytesOf(path) })).hash;
     }
     return Array.from(new Set(paths.map(path => hashes[path])));
   };

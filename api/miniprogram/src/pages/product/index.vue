@@ -16,6 +16,7 @@ import { toast, usePage } from '@/lib/page';
 import { momentsCard, useShare } from '@/lib/share';
 import { shop } from '@/lib/shop';
 import { platform } from '@/platform';
+import ReviewItem from './ReviewItem.vue';
 import VariantSheet from './VariantSheet.vue';
 
 const page = usePage(async ({ id = '' }) => {
@@ -24,7 +25,8 @@ const page = usePage(async ({ id = '' }) => {
     call('GET /storefront/fields'),
     call('GET /storefront/coupons'),
   ]);
-  return { product, fields: fields.data, coupons: coupons.claimable };
+  const reviews = product.rating && (await call('GET /storefront/products/{slug}/reviews', { path: { slug: id } }));
+  return { product, review: reviews?.data[0], fields: fields.data, coupons: coupons.claimable };
 });
 const sheet = ref<'ADD' | 'BUY' | 'COUPONS'>();
 const skuId = ref<string>();
@@ -148,6 +150,14 @@ async function submit(item: NewCartLine) {
           <view class="label dim">{{ fact.name }}</view>
           <view class="grow as-typed">{{ fact.value }}</view>
         </view>
+      </view>
+      <view v-if="product.rating" class="card stack">
+        <view class="row" @click="go('/pages/product/reviews', { id: product.id })">
+          <view class="title grow">评价（{{ product.rating.count }}）</view>
+          <view class="accent">{{ product.rating.average.toFixed(1) }} 分</view>
+          <view class="icon dim i-chevron-right" />
+        </view>
+        <ReviewItem v-if="page.data.review" :review="page.data.review" />
       </view>
       <view v-if="product.description_html" class="card">
         <view class="title">商品介绍</view>
