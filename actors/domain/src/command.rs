@@ -217,6 +217,11 @@ pub enum Command {
         command: Box<Self>,
         answers: crate::pricing::RateAnswers,
     },
+    /// Gives a SKU another code. Its former codes still lead to it.
+    RecodeSku {
+        sku: SkuId,
+        code: String,
+    },
 }
 
 impl Command {
@@ -298,6 +303,7 @@ impl Command {
             Self::Documents(requests) => requests.iter().map(required_level).fold(AUDIT_LEVEL, u32::max),
             Self::ListSku { .. } | Self::Annotate { .. } | Self::Team(_) | Self::AgentStock(_) => AUDIT_LEVEL,
             Self::Annotated { command, .. } | Self::Billed { command, .. } => command.required_level().max(AUDIT_LEVEL),
+            Self::RecodeSku { .. } => TERMS_LEVEL,
             Self::Rated { .. } => crate::document::TERMS_LEVEL,
             Self::Extended { command, .. } => command.required_level().max(TERMS_LEVEL),
             // These can be decided at the first level, see [`Self::at_level`].
@@ -355,6 +361,7 @@ impl Command {
             | Self::Shipment(_)
             | Self::Aftersale(_)
             | Self::ListSku { .. }
+            | Self::RecodeSku { .. }
             | Self::Reversal(_)
             | Self::Documents(_)
             | Self::Team(_)

@@ -70,6 +70,7 @@ mod sales;
 mod setup;
 mod shipments;
 mod shipping_reports;
+mod sku_codes;
 mod stock;
 mod stock_control;
 mod tax_corrections;
@@ -181,6 +182,7 @@ async fn flow(checkout: &Checkout<'_>, command: &Command, round: Round) -> FlowR
             };
             Box::pin(products::list_sku(checkout, *sku, command, *listed)).await
         }
+        Command::RecodeSku { sku, code } => Box::pin(sku_codes::change(checkout, *sku, code)).await,
         Command::AdjustStock { sku, delta, reason } => {
             let command = SkuCommand::Move(SkuEvent::Adjusted { delta: *delta, reason: reason.clone() });
             stock::one_sku(checkout, *sku, command, Outcome::Stocks(vec![*sku])).await

@@ -335,7 +335,7 @@ async fn create_sku(
 /// Nothing can wait in a circle: orders never wait for a SKU while they hold grants, and only one
 /// request at a time waits here. That one may wait for the SKUs of another product, so a request that
 /// holds such SKUs does not wait for its turn.
-async fn change_terms(
+pub(super) async fn change_terms(
     checkout: &Checkout<'_>,
     commands: Vec<(SkuId, SkuCommand)>,
     holds_skus: bool,

@@ -209,7 +209,7 @@ const SIGNS: &[(&str, &str)] = &[
 ];
 
 /// Currencies that are recognised by their code. Otherwise every word of three letters would be one.
-const CODES: &str = "AED ARS AUD BDT BGN BHD BRL CAD CHF CLP CNY COP CZK DKK DZD EGP EUR GBP GEL GHS HKD HRK HUF IDR \
+pub const CODES: &str = "AED ARS AUD BDT BGN BHD BRL CAD CHF CLP CNY COP CZK DKK DZD EGP EUR GBP GEL GHS HKD HRK HUF IDR \
                      ILS INR IQD ISK JOD JPY KES KRW KWD KZT LBP LKR MAD MOP MXN MYR NGN NOK NZD OMR PEN PHP PKR PLN \
                      QAR RON RSD RUB SAR SEK SGD THB TND TRY TWD TZS UAH UGX USD UYU VND XAF XOF ZAR";
 
@@ -299,6 +299,16 @@ impl Evidence {
         if is_better {
             self.example = Some(number.chars().take(40).collect());
         }
+    }
+
+    pub fn has_marks(&self) -> bool {
+        self.points + self.commas + self.unclear > 0
+    }
+
+    /// Lets other numbers decide the decimal mark.
+    pub fn adopt_marks(&mut self, other: Self) {
+        let example = other.example.clone().filter(|_| other.has_marks()).or(self.example.take());
+        *self = Self { without_currency: self.without_currency, example, ..other };
     }
 
     /// Returns the more likely decimal mark.

@@ -23,7 +23,7 @@ use crate::{
     problem::{ProblemCode, Problems},
     question::{ImportAnswers, NumberHints, Question, about_map, about_mode},
     record_columns,
-    sale_columns::{is_about_sale, is_sale_price, is_usual_price, sale_day},
+    sale_columns::{is_about_sale, is_regular_price, is_sale_price, is_usual_price, sale_day},
     stock_columns::stock_location,
     table::{CellPlace, Cells, ColumnIndex, Columns, key},
 };
@@ -36,6 +36,18 @@ const SAMPLE_CHARS_MAX: usize = 60;
 const SAMPLE_ROWS: usize = 1_000;
 /// Maximum number of rows that are compared. A file with more is refused later.
 const ROWS_MAX: usize = 2_000_000;
+/// Fields that orders often have, and catalogues do not.
+const OF_ORDERS: [ColumnField; 3] = [ColumnField::Total, ColumnField::Email, ColumnField::LineTotal];
+/// Fields that only describe products.
+const OF_CATALOGUES: [ColumnField; 7] = [
+    ColumnField::Categories,
+    ColumnField::Description,
+    ColumnField::Pictures,
+    ColumnField::SalePrice,
+    ColumnField::CompareAt,
+    ColumnField::Cost,
+    ColumnField::CountsStock,
+];
 /// Beginnings of the names of columns that replace another one, such as `New stock`.
 const NEW: [&str; 7] = ["new ", "nuovo ", "nuova ", "neuer ", "nouveau ", "nuevo ", "新"];
 
@@ -62,6 +74,9 @@ pub struct PlainTable {
     is_mode_open: bool,
     #[serde(skip)]
     caveats: Vec<(ColumnIndex, Caveat)>,
+    /// Columns with values that are left out because of the mode, or because a program's export is assigned.
+    #[serde(skip)]
+    skipped: Vec<ColumnIndex>,
     /// A column of weights whose unit is not in its name, but in each cell.
     #[serde(skip)]
     bare_weight: Option<ColumnIndex>,
@@ -90,6 +105,13 @@ impl PlainTable {
         ColumnMap(columns.map(|(at, column)| ((at + 1).to_string(), column.field)).collect())
     }
 
+    /// Returns [`Self::map`] without the columns whose field is only a proposal.
+    pub fn settled_map(&self) -> ColumnMap {
+        let mut map = self.map();
+        map.0.retain(|(position, _)| position.parse::<usize>().is_ok_and(|at| !self.columns[at - 1].is_open));
+        map
+    }
+
     pub fn allows(&self, mode: TableMode) -> bool {
         mode.is_possible(|field| self.columns.iter().any(|column| column.field == field))
     }
@@ -101,6 +123,14 @@ impl PlainTable {
             let place = CellPlace { row: row.max(1), line: row.max(1), column: columns.name(*at), value: "" };
             let (code, message) = caveat.problem();
             problems.change(&place, code, message);
+        }
+        for at in &self.skipped {
+            let place = CellPlace { row: row.max(1), line: row.max(1), column: columns.name(*at), value: "" };
+            problems.keep(
+                &place,
+                ProblemCode::ColumnSkipped,
+                "the column is not imported with this mode and assignment",
+            );
         }
         let stocks = self.columns.iter().filter(|column| column.field == ColumnField::Stock).count();
         for (at, column) in self.columns.iter().enumerate().filter(|(_, column)| column.is_imported) {
@@ -206,6 +236,16 @@ pub fn assign(
     }
     let fields: Vec<ColumnField> = plan.fields.iter().map(|field| field.unwrap_or(ColumnField::Ignore)).collect();
     let is_imported = |at: ColumnIndex| is_possible && mode.imports(fields[at]);
+    let is_skipped = |at: &ColumnIndex| {
+        let is_of_format = format.name != spreadsheet::NAME && !is_other_use && columns.is_used(*at);
+        let is_of_products = OF_CATALOGUES.contains(&fields[*at])
+            || fields[*at] == ColumnField::Status
+            || is_sale_price(columns.key(*at));
+        !is_imported(*at)
+            && !survey.samples[*at].is_empty()
+            && (is_of_format || mode == TableMode::Changes && is_of_products)
+    };
+    let skipped = (0..columns.len()).filter(is_skipped).collect();
     columns.take_only(is_imported);
     let columns = &*columns;
     *reader = if mode.is_about_goods() {
@@ -236,6 +276,7 @@ pub fn assign(
         is_mode_open: plan.is_mode_open,
         caveats,
         bare_weight,
+        skipped,
     }))
 }
 
@@ -312,15 +353,30 @@ impl Assignment {
         let modes =
             [TableMode::Orders, TableMode::Tracking, TableMode::Products, TableMode::Changes, TableMode::Customers];
         let mut named = modes.map(|mode| (self.named(columns, mode), mode));
-        let [(orders, _), (parcels, _), .., (customers, _)] = &mut named;
+        let [(orders, _), (parcels, _), (products, _), _, (customers, _)] = &mut named;
+        // `Order` can be a position in a list, and `Date` the day on which a product was added.
+        let fits_both = orders
+            .find(ColumnField::OrderNo)
+            .is_some_and(|at| self.fields[at].is_none() && record_columns::is_uncertain_number(columns.key(at)))
+            && products.allows(TableMode::Products)
+            && orders.has(ColumnField::Date)
+            && !OF_ORDERS.into_iter().any(|field| orders.has(field));
+        let has_stock = products.has(ColumnField::Stock) && !orders.has(ColumnField::Quantity);
+        if fits_both && (has_stock || OF_CATALOGUES.into_iter().any(|field| products.has(field))) {
+            return (Self { is_mode_open: answers.map.is_none(), ..products.clone() }, TableMode::Products);
+        }
+
         // A catalogue with unusual names can have the addresses of suppliers.
         customers.is_mode_open =
             answers.map.is_none() && self.proposed(columns, TableMode::Products).has(ColumnField::Price);
+        customers.is_mode_open |=
+            answers.map.is_none() && orders.has(ColumnField::Total) && orders.has(ColumnField::PaymentMethod);
         // The files of carriers have dates and amounts too.
         orders.is_mode_open = answers.map.is_none()
             && parcels.allows(TableMode::Tracking)
             && !orders.has(ColumnField::Title)
             && !orders.has(ColumnField::Sku);
+        orders.is_mode_open |= answers.map.is_none() && fits_both && !orders.has(ColumnField::Quantity);
         // Orders that lack a column must not become products, stock or customers.
         let is_about_orders = orders.find(ColumnField::OrderNo).is_some_and(|at| {
             let signs = [
@@ -344,6 +400,7 @@ impl Assignment {
         let mut plan = self.clone();
         if mode.is_about_goods() {
             plan.add_named(columns);
+            plan.add_regular_price(columns, self.has(ColumnField::Price), mode);
             if mode == TableMode::Products {
                 plan.add_sale(columns);
                 plan.add_weight_with_unit(columns);
@@ -422,6 +479,17 @@ impl Assignment {
     /// Returns the first column without a field whose name `is_wanted` accepts.
     fn free(&self, columns: &Columns, is_wanted: impl Fn(&str) -> bool) -> Option<ColumnIndex> {
         (0..columns.len()).find(|at| self.fields[*at].is_none() && is_wanted(columns.key(*at)))
+    }
+
+    /// Assigns a column such as `Regular price`. A `Price` beside it is what buyers pay today.
+    fn add_regular_price(&mut self, columns: &Columns, is_price_given: bool, mode: TableMode) {
+        let Some(regular) = self.free(columns, is_regular_price).filter(|_| !is_price_given) else { return };
+        let has_sale = self.has(ColumnField::SalePrice) || self.free(columns, is_sale_price).is_some();
+        match self.find(ColumnField::Price) {
+            None => self.fields[regular] = Some(ColumnField::Price),
+            Some(present) if has_sale && mode == TableMode::Products => self.fields.swap(regular, present),
+            Some(present) => self.rivals.push((regular, present)),
+        }
     }
 
     /// Assigns a sale price and its days. Without another price, its name can mean the usual one.

@@ -7,6 +7,7 @@ use std::{
     sync::Arc,
 };
 
+use agora_domain::{catalogue::Translation, fields::OwnField};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -148,13 +149,31 @@ impl ImportedProduct {
 /// A category with a row of its own.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ImportedCategory {
+    /// Its id in the shop that has exported it.
+    pub external_id: String,
     /// Its row and line.
     pub place: (u64, u64),
     pub path: String,
+    pub description: String,
+    pub condition: Option<String>,
+    /// The slugs of the products that its page shows first.
+    pub product_order: Vec<String>,
+    /// The address and the description of its picture.
+    pub picture: Option<(String, String)>,
     pub is_hidden: bool,
     pub schedule: Vec<agora_domain::catalogue::ScheduledStatus>,
     /// The texts in the columns of own fields, by their keys.
     pub field_cells: BTreeMap<String, String>,
+}
+
+/// The texts of the product with this `slug`, or else of the category with this `path`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ImportedTranslation {
+    /// Its row and line.
+    pub place: (u64, u64),
+    pub slug: String,
+    pub path: String,
+    pub texts: Translation,
 }
 
 /// The policy of a SKU, with the codes of its components.
@@ -206,6 +225,11 @@ pub struct ImportedVariant {
     pub weight_g: Option<u64>,
     /// A higher price that is shown crossed out.
     pub compare_at: Option<PriceTag>,
+    /// What one unit costs the merchant.
+    #[serde(skip)]
+    pub cost: Option<PriceTag>,
+    #[serde(skip)]
+    pub is_gift_card: bool,
     /// The name of a [`agora_domain::catalogue::CompareAtKind`].
     #[serde(skip)]
     pub compare_at_kind: Option<String>,
@@ -249,6 +273,8 @@ impl ImportedVariant {
             weight_g: None,
             compare_at: None,
             compare_at_kind: None,
+            cost: None,
+            is_gift_card: false,
             content: None,
             content_base: None,
             sale: None,
@@ -404,8 +430,13 @@ pub struct Catalogue {
     pub is_opening_stock: bool,
     /// In the order in which they are created, before those that only products name.
     pub categories: Vec<ImportedCategory>,
+    pub translations: Vec<ImportedTranslation>,
     /// By their codes.
     pub exported_lists: BTreeMap<String, ExportedPriceList>,
+    /// The own fields that its contents need, by their keys, each with its first row and line.
+    pub fields: BTreeMap<String, (OwnField, (u64, u64))>,
+    /// For each row of Shopify's inventory, the code that its variant has got if it shared its SKU.
+    pub codes_with_ending: HashMap<u64, String>,
 }
 
 /// The new stock of one SKU at all locations together.
@@ -445,6 +476,12 @@ impl Catalogue {
             }
         }
         problems.sort();
+    }
+
+    /// Removes the stock and the prices of rows that have an error.
+    pub(crate) fn remove_failed(&mut self, problems: &Problems) {
+        self.stock.retain(|stock| !problems.failed_rows.contains(&stock.row));
+        self.prices.retain(|price| !problems.failed_rows.contains(&price.row));
     }
 
     /// Reports the first variant that has units although its stock is not counted.

@@ -76,7 +76,7 @@ impl<'a> FieldRow<'a> {
         self.shelf.problems.change(&self.place(field), code, message);
     }
 
-    fn fit(&mut self, field: ColumnField, text: &str, chars_max: usize) -> String {
+    pub fn fit(&mut self, field: ColumnField, text: &str, chars_max: usize) -> String {
         let fitted: String = text.chars().take(chars_max).collect();
         if fitted.len() < text.len() {
             let message = format!("it has more than {chars_max} characters: the rest is left out");

@@ -13,6 +13,7 @@ use crate::{
         addition_words, counts_pieces, is_available, is_currency, is_harmless, is_weight_unit, split_addition,
     },
     delimited::CELLS_MAX,
+    further_names,
     shelf::WeightUnit,
 };
 
@@ -74,11 +75,12 @@ const CATEGORIES: &[&str] = &[
     "category", "categories", "kategorie", "kategorien", "warengruppe", "catégorie", "catégories", "categoría", "categorías", "categoria",
     "商品分类", "分类", "类目", "类别",
     "categorie", "カテゴリ", "カテゴリー", "商品カテゴリ",
+    "product categories", "product category",
 ];
 #[rustfmt::skip]
 const TAGS: &[&str] = &[
     "tags", "tag", "schlagwörter", "étiquettes", "etiquetas", "标签",
-    "タグ",
+    "タグ", "product tags",
 ];
 #[rustfmt::skip]
 const STATUS: &[&str] = &[
@@ -164,6 +166,21 @@ pub enum ColumnField {
     /// Rows with the same value are variants of one product.
     Product,
     Option,
+    Cost,
+    CompareAt,
+    Content,
+    ContentBase,
+    SeoTitle,
+    SeoDescription,
+    PictureTexts,
+    CountsStock,
+    InStock,
+    Backorders,
+    Taxable,
+    TaxClass,
+    Level,
+    Blocked,
+    TaxExempt,
     /// The id of a customer or an order in the other shop.
     Id,
     Email,
@@ -246,7 +263,7 @@ impl AddressPart {
 
 impl ColumnField {
     #[rustfmt::skip]
-    pub const ALL: [Self; 82] = [
+    pub const ALL: [Self; 97] = [
         Self::Sku, Self::Title, Self::Price, Self::SalePrice, Self::SaleFrom, Self::SaleUntil,
         Self::Stock, Self::Location, Self::Currency, Self::Barcode, Self::Description, Self::WeightG,
         Self::WeightKg, Self::WeightLb, Self::WeightOz, Self::WeightJin, Self::WeightUnit,
@@ -266,6 +283,9 @@ impl ColumnField {
         Self::Billing(AddressPart::HouseNumber),
         Self::Billing(AddressPart::Line2), Self::Billing(AddressPart::District), Self::Billing(AddressPart::City),
         Self::Billing(AddressPart::Region), Self::Billing(AddressPart::PostalCode), Self::Billing(AddressPart::Country), Self::Ignore,
+        Self::Cost, Self::CompareAt, Self::Content, Self::ContentBase, Self::SeoTitle, Self::SeoDescription,
+        Self::PictureTexts, Self::CountsStock, Self::InStock, Self::Backorders, Self::Taxable, Self::TaxClass,
+        Self::Level, Self::Blocked, Self::TaxExempt,
     ];
 
     /// Returns its name in a [`ColumnMap`], and the usual names of its column in a table of goods, in
@@ -295,6 +315,21 @@ impl ColumnField {
             Self::Pictures => ("pictures", PICTURES),
             Self::Product => ("product", PRODUCT),
             Self::Option => ("option", OPTIONS),
+            Self::Cost => ("cost", further_names::COST),
+            Self::CompareAt => ("compare_at", further_names::COMPARE_AT),
+            Self::Content => ("content", further_names::CONTENT),
+            Self::ContentBase => ("content_base", further_names::CONTENT_BASE),
+            Self::SeoTitle => ("seo_title", further_names::SEO_TITLE),
+            Self::SeoDescription => ("seo_description", further_names::SEO_DESCRIPTION),
+            Self::PictureTexts => ("picture_texts", further_names::PICTURE_TEXTS),
+            Self::CountsStock => ("counts_stock", further_names::COUNTS_STOCK),
+            Self::InStock => ("in_stock", further_names::IN_STOCK),
+            Self::Backorders => ("backorders", further_names::BACKORDERS),
+            Self::Taxable => ("taxable", further_names::TAXABLE),
+            Self::TaxClass => ("tax_class", further_names::TAX_CLASS),
+            Self::Level => ("level", &[]),
+            Self::Blocked => ("blocked", &[]),
+            Self::TaxExempt => ("tax_exempt", &[]),
             Self::Id => ("id", &[]),
             Self::Email => ("email", &[]),
             Self::Phone => ("phone", &[]),
@@ -349,6 +384,9 @@ impl ColumnField {
 
     /// Returns the field of a column with a usual name, and the rank of this name: 0 is preferred.
     pub(crate) fn named(key: &str) -> Option<(Self, usize)> {
+        if let Some((base, "(必填)" | "(选填)" | "(必須)" | "(required)" | "(optional)")) = split_addition(key) {
+            return Self::named(base);
+        }
         if is_price(key) {
             return Some((Self::Price, 0));
         }
@@ -489,7 +527,8 @@ impl TableMode {
         let modes: &[Self] = match field {
             F::Sku | F::Price | F::Currency => &[Self::Products, Self::Changes, Self::Orders],
             F::Stock | F::Location => &[Self::Products, Self::Changes],
-            F::Title | F::Status => &[Self::Products, Self::Orders],
+            F::Title => &[Self::Products, Self::Orders],
+            F::Status => &[Self::Products, Self::Orders, Self::Customers],
             F::Tags => &[Self::Products, Self::Customers],
             F::Barcode
             | F::Description
@@ -505,8 +544,20 @@ impl TableMode {
             | F::Categories
             | F::Pictures
             | F::Product
+            | F::Cost
+            | F::CompareAt
+            | F::Content
+            | F::ContentBase
+            | F::SeoTitle
+            | F::SeoDescription
+            | F::PictureTexts
+            | F::CountsStock
+            | F::InStock
+            | F::Backorders
+            | F::Taxable
+            | F::TaxClass
             | F::Option => &[Self::Products],
-            F::Marketing | F::SmsMarketing => &[Self::Customers],
+            F::Marketing | F::SmsMarketing | F::Level | F::Blocked | F::TaxExempt => &[Self::Customers],
             F::Id
             | F::Email
             | F::Phone

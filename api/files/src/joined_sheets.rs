@@ -67,7 +67,7 @@ impl JoinedSheets {
 
     pub fn records<'a>(&'a self, workbook: &'a Workbook) -> impl Iterator<Item = Record> {
         self.0.iter().flat_map(|sheet| {
-            workbook.rows(sheet.number).filter(|record| record.row > sheet.header_row).map(|record| {
+            workbook.marked_rows(sheet.number).filter(|record| record.row > sheet.header_row).map(|record| {
                 let mut cells = vec![String::new(); record.cells.len().max(sheet.columns.len())];
                 for (at, cell) in record.cells.into_iter().enumerate() {
                     cells[sheet.column(at)] = cell;

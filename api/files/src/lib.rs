@@ -30,11 +30,15 @@ pub mod export;
 mod field_cells;
 mod fields;
 mod formats;
+mod further_columns;
 mod further_headers;
+mod further_names;
 mod html;
 mod joined_sheets;
 mod json_lines;
+mod markets;
 mod moments;
+mod needed_fields;
 mod number_format;
 mod paired_tables;
 mod postcode_rates;
@@ -66,8 +70,8 @@ pub use amount::{BadDecimalMark, DecimalMark};
 pub use assignment::{AssignedColumn, PlainTable};
 pub use catalogue::{
     Catalogue, CompactProduct, ExportedPriceList, ImportedCategory, ImportedPolicy, ImportedPrice, ImportedProduct,
-    ImportedSafety, ImportedStock, ImportedVariant, ListedPrice, PriceAudience, PriceTag, PriceTerms, SalePrice,
-    StockTarget, Visibility,
+    ImportedSafety, ImportedStock, ImportedTranslation, ImportedVariant, ListedPrice, PriceAudience, PriceTag,
+    PriceTerms, SalePrice, StockTarget, UNTAXED_CLASS, Visibility,
 };
 pub use dates::{BadDateOrder, DateOrder};
 pub use encoding::{BadEncoding, TextEncoding};
@@ -77,9 +81,10 @@ pub use field_cells::{field_cell, field_cells, values_in_cells};
 pub use fields::{AddressPart, BadColumnMap, BadTableMode, ColumnField, ColumnMap, TableMode};
 pub use formats::ImportKind;
 pub use html::plain_text;
+pub use markets::{BadMarkets, MarketCurrencies};
 pub use postcode_rates::{RateFileError, RateTable, read_postcode_rates};
 pub use price_lists::{ImportedPriceList, PriceListChange};
-pub use problem::{Effect, ProblemCode, Problems, RowProblem, Severity};
+pub use problem::{EXAMPLES_MAX, Effect, ProblemCode, Problems, RowProblem, Severity};
 pub use question::{AnswerChoice, ImportAnswers, Question, QuestionId};
 pub use records::{
     ImportedAddress, ImportedCustomer, ImportedLine, ImportedOrder, ImportedParcel, ImportedStatus, Moment,
@@ -91,6 +96,7 @@ pub use row_issue::RowIssue;
 pub use shelf::{AmountUnit, BadAmountUnit, CODE_OPTION};
 pub use source::{PickedRows, ReadFile, any_row, pick_rows, read};
 pub use statements::{ExpectedStatement, StatementError, read_statement};
+pub use table::CellPlace;
 
 /// Opens a file from its beginning. It is read several times: to recognise its encoding and format,
 /// to understand its numbers, and for its contents.

@@ -8,7 +8,7 @@ use jiff::{
 };
 
 use crate::{
-    dates::{DAYS_BEFORE_1970, DateOrder, SERIAL_DAYS},
+    dates::{self, DAYS_BEFORE_1970, DateOrder, SERIAL_DAYS},
     records::Moment,
 };
 
@@ -27,13 +27,26 @@ const FILLERS: [&str; 16] =
 #[derive(Clone, Debug)]
 pub struct Clock {
     pub order: DateOrder,
+    /// Whether the user or the file has decided the order.
+    pub is_order_known: bool,
     /// For times without an offset.
     zone: TimeZone,
 }
 
 impl Clock {
     pub fn new(order: DateOrder, zone: Option<&str>) -> Self {
-        Self { order, zone: zone.and_then(|name| TimeZone::get(name).ok()).unwrap_or(TimeZone::UTC) }
+        Self {
+            order,
+            is_order_known: false,
+            zone: zone.and_then(|name| TimeZone::get(name).ok()).unwrap_or(TimeZone::UTC),
+        }
+    }
+
+    /// Returns a day in the form `2026-12-31`, or `None` if the text is no day or could be two.
+    pub fn day(&self, text: &str) -> Option<String> {
+        let written = WrittenTime::of(text).filter(|written| self.is_order_known || !written.may_swap);
+        let civil = written.and_then(|written| written.civil(self.order)).filter(|civil| civil.year() >= 1970);
+        civil.map(|civil| civil.date().to_string()).or_else(|| dates::day(text))
     }
 
     /// Returns `None` if the text is no date from 1970 on. A day without a time means its beginning.

@@ -1,11 +1,15 @@
 //! Problems of single rows: where they are, what they mean, and what happens to the row.
 
+use std::collections::{BTreeMap, HashSet};
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{escape::shorten, table::CellPlace};
 
-/// Maximum number of errors that are kept, and of warnings; further ones are not listed.
+/// Number of problems with one code that are listed, however many others there are.
+pub const EXAMPLES_MAX: u64 = 20;
+/// Number of errors, and of warnings, after which only such examples are listed.
 pub const PROBLEMS_MAX: usize = 1_000;
 /// Maximum number of further errors whose messages are kept.
 const UNLISTED_MESSAGES_MAX: usize = 50_000;
@@ -24,6 +28,7 @@ pub enum ProblemCode {
     CodeChanged,
     CodeDamaged,
     ColumnMatters,
+    ColumnSkipped,
     DittoMark,
     DuplicateCustomer,
     DuplicateHandle,
@@ -47,6 +52,7 @@ pub enum ProblemCode {
     MissingCurrency,
     MissingPrice,
     MissingSku,
+    MissingStock,
     MissingTitle,
     MissingValue,
     MissingVariants,
@@ -58,9 +64,12 @@ pub enum ProblemCode {
     OrphanRow,
     PriceCondition,
     RoundedByFormat,
+    SettingAdded,
+    SettingMissing,
     SheetJoined,
     SheetLeftOut,
     StoreViewPrice,
+    TaxExempt,
     TextDamaged,
     TextTooLong,
     TierPrices,
@@ -78,6 +87,7 @@ pub enum ProblemCode {
     UnknownWord,
     UnknownSku,
     UnknownLocation,
+    ValuesKept,
     WalletNotCredited,
     ZeroPrice,
 }
@@ -128,6 +138,12 @@ pub struct Problems {
     pub unlisted_rows: Vec<u64>,
     /// The first of these errors, each with its row.
     pub unlisted_messages: Vec<(u64, String)>,
+    /// The number of problems with each code: first the warnings, then the errors.
+    counts: BTreeMap<ProblemCode, [u64; 2]>,
+    /// All rows with an error.
+    pub failed_rows: HashSet<u64>,
+    /// Further rows without which those cannot be imported again.
+    pub related_rows: Vec<u64>,
 }
 
 impl Problems {
@@ -157,7 +173,12 @@ impl Problems {
             Severity::Warning => &mut self.warnings,
         };
         *count += 1;
-        if *count <= PROBLEMS_MAX as u64 {
+        let is_error = severity == Severity::Error;
+        let alike = &mut self.counts.entry(code).or_default()[usize::from(is_error)];
+        *alike += 1;
+        self.failed_rows.extend(is_error.then_some(place.row));
+
+        if *count <= PROBLEMS_MAX as u64 || *alike <= EXAMPLES_MAX {
             let value = shorten(place.value, VALUE_CHARS_SHOWN);
             let column = shorten(place.column, VALUE_CHARS_SHOWN);
             self.kept.push(RowProblem {
@@ -170,7 +191,7 @@ impl Problems {
                 code,
                 message,
             });
-        } else if severity == Severity::Error {
+        } else if is_error {
             if self.unlisted_rows.last() != Some(&place.row) {
                 self.unlisted_rows.push(place.row);
             }
@@ -178,6 +199,11 @@ impl Problems {
                 self.unlisted_messages.push((place.row, message));
             }
         }
+    }
+
+    /// Returns the number of problems with this code and severity, also of those that are not kept.
+    pub fn count(&self, code: ProblemCode, severity: Severity) -> u64 {
+        self.counts.get(&code).map_or(0, |counts| counts[usize::from(severity == Severity::Error)])
     }
 
     /// Sorts the problems by row: some are only found at the end of the file.

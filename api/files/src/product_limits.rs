@@ -42,7 +42,8 @@ fn cut_markdown(product: &mut ImportedProduct) -> bool {
 
 impl Shelf {
     /// Adds a finished product. One without variants had only invalid ones, which are reported.
-    pub fn add(&mut self, product: ImportedProduct) {
+    pub fn add(&mut self, mut product: ImportedProduct) {
+        product.variants.retain(|variant| !self.problems.failed_rows.contains(&variant.row));
         if !product.variants.is_empty() {
             self.add_any(product);
         }
@@ -50,6 +51,8 @@ impl Shelf {
 
     /// Adds a finished product, also one without variants.
     pub fn add_any(&mut self, mut product: ImportedProduct) {
+        self.move_long_attributes(&mut product);
+        self.note_gift_card(&mut product);
         self.fit(&mut product);
         self.remove_embedded_pictures(&mut product);
         self.fit_lists(&mut product);
@@ -59,6 +62,24 @@ impl Shelf {
         let mut product = CompactProduct::new(product);
         product.pack();
         self.catalogue.products.push(product);
+    }
+
+    /// A gift card has no stock, shipping or tax.
+    fn note_gift_card(&mut self, product: &mut ImportedProduct) {
+        if self.has_exact_codes || !product.variants.iter().any(|variant| variant.is_gift_card) {
+            return;
+        }
+
+        product.tax_class = None;
+        for variant in &mut product.variants {
+            variant.is_gift_card = true;
+            variant.is_tracked = false;
+            variant.needs_shipping = false;
+            variant.on_hand = None;
+        }
+        let place = CellPlace { row: product.row, line: product.line, column: "Gift Card", value: &product.title };
+        let message = "it is sold as a gift card. Cards that buyers have already are not in this file: import them too";
+        self.problems.keep(&place, ProblemCode::GiftCard, message);
     }
 
     /// Reports pictures whose bytes were in the HTML, whether or not others are downloaded.
@@ -175,7 +196,8 @@ impl Shelf {
         product.external_id = fit_text(&one_line(&product.external_id), NAME_CHARS_MAX);
         let values = product.variants.iter_mut().flat_map(|variant| &mut variant.options);
         let options = product.options.iter_mut().chain(values).map(|text| ("Options", text));
-        for (column, text) in options.chain(product.tags.iter_mut().map(|tag| ("Tags", tag))) {
+        let pictures = product.picture_texts.values_mut().map(|text| ("Picture descriptions", text));
+        for (column, text) in options.chain(pictures).chain(product.tags.iter_mut().map(|tag| ("Tags", tag))) {
             let whole = one_line(text.trim());
             *text = whole.chars().take(PROPERTY_CHARS_MAX).collect::<String>().trim_end().to_owned();
             if text.len() < whole.len() {

@@ -5,14 +5,15 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::{
-    amount::{DecimalMark, Evidence, parse_decimal},
+    amount::{CODES, DecimalMark, Evidence, parse_decimal},
     catalogue::Catalogue,
     dates::DateOrder,
     encoding::{Detected, TextEncoding},
     fields::{ColumnMap, TableMode},
     formats::{CurrencyRule, Properties},
+    markets::MarketCurrencies,
     moments::{Clock, DateEvidence, day_in_words},
-    shelf::{AmountUnit, Terms},
+    shelf::{AmountUnit, Shelf, Terms},
 };
 
 /// Currencies that a question offers besides that of the shop.
@@ -30,6 +31,9 @@ pub struct ImportAnswers {
     pub mode: Option<TableMode>,
     pub dates: Option<DateOrder>,
     pub compare_at: Option<CompareAtKind>,
+    /// Whether the user has said that compare-at prices have neither meaning.
+    pub is_compare_at_unknown: bool,
+    pub markets: MarketCurrencies,
     /// Whether the shop hides compare-at prices whose meaning it does not know.
     pub has_prior_prices: bool,
     /// The currency of the shop, which is suggested.
@@ -52,6 +56,7 @@ pub enum QuestionId {
     Dates,
     #[serde(rename = "compare_at")]
     CompareAt,
+    Markets,
 }
 
 impl QuestionId {
@@ -65,6 +70,7 @@ impl QuestionId {
             Self::Mode => "mode",
             Self::Dates => "dates",
             Self::CompareAt => "compare_at",
+            Self::Markets => "markets",
         }
     }
 }
@@ -128,10 +134,7 @@ pub fn about_mode(mode: TableMode, is_open: bool) -> Question {
         (TableMode::Orders, "add past orders", "they move no stock and no money"),
         (TableMode::Tracking, "add tracking numbers", "each row names an order of this shop"),
     ];
-    let (text, count) = match mode.is_about_goods() {
-        true => ("Does the table create products, or change stock and prices?", 2),
-        false => ("What does the table contain?", options.len()),
-    };
+
     let choice = |(mode, label, preview): (TableMode, &str, &str)| AnswerChoice {
         value: mode.name().to_owned(),
         label: label.to_owned(),
@@ -139,15 +142,34 @@ pub fn about_mode(mode: TableMode, is_open: bool) -> Question {
     };
     Question {
         id: QuestionId::Mode,
-        text,
+        text: "What does the table do?",
         is_open,
         answer: mode.name().to_owned(),
-        options: options.into_iter().take(count).map(choice).collect(),
+        options: options.map(choice).into(),
     }
 }
 
-/// Gives compare-at prices their meaning, and returns the question about it, if there is one. It is
-/// never open: without an answer, they stay hidden.
+/// Returns a question about the currency of each market that has prices.
+pub fn about_markets(shelf: &Shelf) -> Vec<Question> {
+    let question = |(key, (name, currency)): (&String, &(String, Currency))| {
+        let others = CODES.split(' ').filter(|code| *code != currency.as_str());
+        let choice = |code: &str| AnswerChoice {
+            value: format!("{key}={code}"),
+            label: format!("{name}: {code}"),
+            preview: String::new(),
+        };
+        Question {
+            id: QuestionId::Markets,
+            text: "Which currency are the prices of this market in?",
+            is_open: shelf.markets.of(key).is_none(),
+            answer: format!("{key}={currency}"),
+            options: [currency.as_str()].into_iter().chain(others).map(choice).collect(),
+        }
+    };
+    shelf.priced_markets.iter().map(question).collect()
+}
+
+/// Gives compare-at prices their meaning, and returns the question about it, if there is one.
 pub fn about_compare_at(catalogue: &mut Catalogue, answers: &ImportAnswers) -> Option<Question> {
     if !answers.has_prior_prices && answers.compare_at.is_none() {
         return None;
@@ -181,7 +203,7 @@ pub fn about_compare_at(catalogue: &mut Catalogue, answers: &ImportAnswers) -> O
     is_asked.then(|| Question {
         id: QuestionId::CompareAt,
         text: "What are the prices that your former shop has crossed out?",
-        is_open: false,
+        is_open: answers.compare_at.is_none() && !answers.is_compare_at_unknown,
         answer: answers.compare_at.map_or("unknown", CompareAtKind::as_str).to_lowercase(),
         options: options.map(choice).into(),
     })
@@ -189,7 +211,8 @@ pub fn about_compare_at(catalogue: &mut Catalogue, answers: &ImportAnswers) -> O
 
 /// Decides how the dates of a file are read, and returns the question about them, if there is one.
 pub fn about_dates(evidence: &DateEvidence, answers: &ImportAnswers) -> (Clock, Option<Question>) {
-    let order = answers.dates.or(evidence.order()).unwrap_or(DateOrder::DayFirst);
+    let known = answers.dates.or(evidence.order());
+    let order = known.unwrap_or(DateOrder::DayFirst);
     let question = evidence.example.as_deref().filter(|_| evidence.order() != Some(order)).map(|example| {
         let choice = |(order, label): (DateOrder, &str)| AnswerChoice {
             value: order.name().to_owned(),
@@ -206,7 +229,9 @@ pub fn about_dates(evidence: &DateEvidence, answers: &ImportAnswers) -> (Clock, 
             options: options.map(choice).into(),
         }
     });
-    (Clock::new(order, answers.time_zone.as_deref()), question)
+    let mut clock = Clock::new(order, answers.time_zone.as_deref());
+    clock.is_order_known = known.is_some();
+    (clock, question)
 }
 
 /// What a plain table says about its numbers, besides the cells with prices.
@@ -232,7 +257,7 @@ pub fn about_numbers(
     // If no price has a mark, a stock such as `2.000` depends on it all the same.
     let stock = &hints.stock;
     let (suggested, is_mark_open, unclear) = match stock.example.as_deref() {
-        Some(units) if stock.unclear > 0 && evidence.points + evidence.commas + evidence.unclear == 0 => {
+        Some(units) if stock.unclear > 0 && !evidence.has_marks() => {
             let as_thousands = if units.contains('.') { DecimalMark::Comma } else { DecimalMark::Point };
             (if stock.is_open() { as_thousands } else { stock.mark() }, stock.is_open(), units)
         }

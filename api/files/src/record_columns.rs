@@ -37,6 +37,11 @@ const CUSTOMERS: &[(Field, &str)] = &[
         客户编号|会员编号|会员号|codice cliente|顧客id|顧客番号|会員id|会員番号"),
     (Field::Marketing, "accepts email marketing|accepts marketing|email marketing|marketing|newsletter|subscribed|werbung|infolettre|boletín|\
         接受营销|订阅邮件|订阅|newsletter (0/1)|email subscriber status|consenso marketing|メルマガ|メールマガジン"),
+    (Field::Status, "active (0/1)|active|is active|enabled|account status|status|aktiv|actif|activo|attivo|状态|会员状态|账号状态"),
+    (Field::Blocked, "blocked|disabled|banned|gesperrt|bloqué|bloqueado|bloccato|黑名单|是否禁用"),
+    (Field::Level, "level|customer level|customer group|groups (x,y,z...)|groups|group|group id|kundengruppe|groupe|groupes|grupo|gruppo|\
+        会员等级|客户等级|会員ランク"),
+    (Field::TaxExempt, "tax exempt|is vat exempt|vat exempt|steuerbefreit|免税"),
     (Field::SmsMarketing, "accepts sms marketing|sms marketing|短信营销"),
     (Field::Date, "created at|created|sign up|user registered|registered|date registered|customer since|kunde seit|registriert am|\
         date d'inscription|fecha de registro|fecha de alta|注册时间|注册日期|registration date|registration date (yyyy-mm-dd)|registration|\
@@ -56,7 +61,7 @@ const CUSTOMERS: &[(Field, &str)] = &[
 ];
 #[rustfmt::skip]
 const PARCELS: &[(Field, &str)] = &[
-    (Field::OrderNo, "order number|order no|order #|order nr|order id|bestellnummer|bestellnr|bestell nr|auftragsnummer|auftragsnr|\
+    (Field::OrderNo, "order number|order no|order #|order nr|order id|wc order id|bestellnummer|bestellnr|bestell nr|auftragsnummer|auftragsnr|\
         numéro de commande|n° de commande|n° commande|número de pedido|numero de pedido|nº de pedido|nº pedido|订单号|订单编号|お客様管理番号|\
         order|bestellung|commande|pedido|numero ordine|numero d'ordine|n ordine|n° ordine|id ordine|ordine|注文番号|受注番号|注文id"),
     (Field::TrackingNo, "tracking number|tracking numbers|tracking no|tracking #|tracking code|shipment tracking number|tracking|\
@@ -70,13 +75,14 @@ const PARCELS: &[(Field, &str)] = &[
 ];
 #[rustfmt::skip]
 const ORDERS: &[(Field, &str)] = &[
-    (Field::Date, "order date|created at|date|bestelldatum|auftragsdatum|datum|date de commande|fecha del pedido|fecha de pedido|fecha|\
+    (Field::Date, "order date|created at|date created|date|bestelldatum|auftragsdatum|datum|date de commande|fecha del pedido|fecha de pedido|fecha|\
         下单时间|订单创建时间|创建时间|订单日期|下单日期|日期|sale date|data ordine|data dell'ordine|data|注文日時|注文日|受注日"),
     (Field::PaidAt, "paid at|paid date|date paid|bezahlt am|date de paiement|fecha de pago|付款时间|支付时间|订单付款时间|data pagamento|入金日"),
-    (Field::ShippedAt, "fulfilled at|shipped at|ship date|date shipped|versanddatum|date d'expédition|fecha de envío|发货时间|\
+    (Field::ShippedAt, "fulfilled at|date fulfilled|shipped at|ship date|date shipped|versanddatum|date d'expédition|fecha de envío|发货时间|\
         data spedizione|data di spedizione|発送日|出荷日"),
     (Field::CancelledAt, "cancelled at|canceled at|storniert am|date d'annulation|fecha de cancelación|取消时间|data annullamento|キャンセル日"),
     (Field::Cancelled, "cancelled|canceled"),
+    (Field::Currency, "currency|order currency"),
     (Field::Status, "order status|status|bestellstatus|statut|état|estado|订单状态|状态|stato ordine|stato|注文ステータス|対応状況|ステータス"),
     (Field::PaymentStatus, "financial status|payment status|zahlungsstatus|statut du paiement|estado del pago|支付状态|付款状态|\
         stato pagamento|stato del pagamento|入金状況|支払い状況"),
@@ -96,8 +102,8 @@ const ORDERS: &[(Field, &str)] = &[
     (Field::Tax, "order total tax amount|order tax|tax total|taxes|tax|vat|order tax amount|mwst|ust|steuer|tva|iva|impuestos|税额|税费|\
         order sales tax|sales tax|imposte|消費税|税額"),
     (Field::Total, "order total amount|order total|grand total|total amount|total|gesamtbetrag|gesamtsumme|gesamt|summe|betrag|total ttc|\
-        montant total|montant|importe total|importe|实付金额|买家实际支付金额|订单金额|总金额|金额|amount|totale ordine|totale|importo|合計金額|請求金額|合計"),
-    (Field::Refunded, "refunded amount|amount refunded|order refund amount|order refunded|refunded|erstattet|remboursé|reembolsado|退款金额|\
+        montant total|montant|importe total|importe|实付金额|订单金额|总金额|买家实际支付金额|金额|amount|totale ordine|totale|importo|合計金額|請求金額|合計"),
+    (Field::Refunded, "refunded amount|amount refunded|order refund amount|order refunded|refunded total|refunded|erstattet|remboursé|reembolsado|退款金额|\
         rimborsato|rimborso|返金額"),
     (Field::Coupons, "discount code|coupon code|coupons|coupon|gutschein|gutscheincode|code promo|cupón|优惠券|codice sconto|クーポンコード"),
     (Field::PaymentMethod, "payment method title|payment method|payment provider|zahlungsart|mode de paiement|forma de pago|método de pago|支付方式|\
@@ -233,7 +239,8 @@ static FORMATS: [RecordFormat; 11] = [
     },
     // WebToffee's plugin. Its `customer_email` is empty for guests, so `billing_email` is preferred.
     RecordFormat {
-        own_names: &[("order_id", Field::Id), ("order_currency", Field::Currency), ("customer_email", Field::Email)],
+        own_names: &[("order_id", Field::Id), ("order_currency", Field::Currency), ("customer_email", Field::Email),
+            ("refund_items", Field::Refunded), ("coupon_items", Field::Coupons)],
         has_points: true,
         ..format("woocommerce_orders", "WooCommerce orders", TableMode::Orders, &["order_number", "order_total", "line_item_1"])
     },

@@ -6,7 +6,7 @@
 use std::fmt;
 
 use agora_domain::{
-    buyers::{PastParcel, PastPaymentStatus, PastShippingStatus},
+    buyers::{PastParcel, PastPaymentStatus, PastShippingStatus, TaxExemption},
     time::Timestamp,
 };
 use schemars::JsonSchema;
@@ -79,6 +79,11 @@ pub struct ImportedCustomer {
     pub level: Option<String>,
     #[serde(skip)]
     pub is_disabled: bool,
+    /// Whether the file says that no tax is charged, without naming a place.
+    #[serde(skip)]
+    pub is_tax_exempt: bool,
+    #[serde(skip)]
+    pub tax_exemptions: Vec<TaxExemption>,
     /// The texts in the columns of own fields, by their keys.
     #[serde(skip)]
     pub field_cells: std::collections::BTreeMap<String, String>,
@@ -124,6 +129,9 @@ pub struct ImportedOrder {
     /// Whether the file has no word for any status, so that they are assumed.
     #[serde(skip)]
     pub is_status_assumed: bool,
+    /// Whether the file has an amount for `refunded`, which can be 0.
+    #[serde(skip)]
+    pub is_refund_stated: bool,
     pub created_at: Moment,
     /// Null if the file has none.
     pub paid_at: Option<Moment>,

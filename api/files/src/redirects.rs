@@ -7,7 +7,6 @@ use crate::{
     encoding::{Decoded, TextEncoding, detect},
     error::FileError,
     escape::trim_cell,
-    joined_sheets::JoinedSheets,
     json_lines::JsonLines,
     table::key,
 };
@@ -58,8 +57,8 @@ pub fn read_redirects(bytes: &[u8], encoding: Option<TextEncoding>) -> Result<Re
         if workbook.sheets.len() != 1 {
             return Err(RedirectFileError::SeveralSheets);
         }
-        let sheet = JoinedSheets::single(0);
-        return table_of(sheet.records(&workbook).map(Ok));
+
+        return table_of(workbook.rows(0).map(Ok));
     }
     if bytes.starts_with(b"{") {
         let header = Record { row: 0, line: 0, cells: JsonLines::new(bytes).header()? };

@@ -15,14 +15,14 @@ use serde::{Serialize, Serializer};
 use crate::{
     assignment::PlainTable,
     catalogue::{Catalogue, CompactProduct, ImportedPrice, ImportedProduct, ImportedStock, PriceTag},
-    fields::{ColumnField, TableMode},
+    fields::ColumnField,
     formats::ImportKind,
     price_lists::ImportedPriceList,
     problem::ProblemCode,
     question::{ImportAnswers, Question, QuestionId, about_mode},
     records::{ImportedCustomer, ImportedOrder, ImportedParcel},
     request::ProductRequest,
-    row_issue::RowIssue,
+    row_issue::{RowIssue, ranked},
     shelf::AmountUnit,
     source::ReadFile,
     stock_columns::stock_location,
@@ -232,7 +232,7 @@ impl FileReport<'_> {
         self.counts.warnings = warnings;
 
         self.issues.extend(issues);
-        self.issues.sort_by_key(|issue| issue.row);
+        self.issues = ranked(std::mem::take(&mut self.issues));
         self.issues_left_out = (self.counts.errors + warnings).saturating_sub(self.issues.len() as u64);
     }
 }
@@ -248,6 +248,9 @@ impl ReadFile {
             dates: None,
             time_zone: None,
             compare_at: None,
+            markets: None,
+            adds_settings: false,
+            adds_costs: false,
         }
     }
 
@@ -302,14 +305,29 @@ impl ReadFile {
             parcels: first_records(&catalogue.parcels, listed_max),
             totals: catalogue.order_totals(),
             plan: None,
-            issues: problems.kept.iter().cloned().map(RowIssue::from).collect(),
+            issues: problems.listed(),
             issues_left_out: (problems.errors + problems.warnings).saturating_sub(problems.kept.len() as u64),
         }
     }
 
-    /// Makes the import wait until the user has chosen between products and changes.
+    /// Asks what a plain table does, unless that question is open already.
     pub fn ask_for_mode(&mut self, is_open: bool) {
-        self.questions.push(about_mode(TableMode::Products, is_open));
+        if self.questions.iter().all(|question| question.id != QuestionId::Mode) {
+            self.questions.push(about_mode(self.kind.mode(), is_open));
+        }
+    }
+
+    /// Answers the questions with this id with their proposals.
+    pub fn accept(&mut self, id: QuestionId) {
+        let row = self.header_row.unwrap_or(1);
+        for question in self.questions.iter_mut().filter(|question| question.id == id && question.is_open) {
+            question.is_open = false;
+            if id == QuestionId::Markets {
+                let place = CellPlace { row, line: row, column: "Price", value: &question.answer };
+                let message = "no currency was chosen for this market: its prices get that of the import";
+                self.problems.keep(&place, ProblemCode::MissingCurrency, message);
+            }
+        }
     }
 
     /// Makes the import wait for the meaning of each column of stock whose location `is_doubtful`.
@@ -355,10 +373,19 @@ impl ReadFile {
         let Some(table) = self.table.as_mut().filter(|table| !table.is_doubtful && table.allows(table.mode)) else {
             return;
         };
-        table.columns.iter_mut().for_each(|column| column.is_open = false);
-        for question in self.questions.iter_mut().filter(|question| question.id.name() == "map") {
-            question.is_open = false;
+        let row = self.header_row.unwrap_or(1);
+        for column in &mut table.columns {
+            let is_skipped = std::mem::take(&mut column.is_open) && !column.is_imported;
+            if is_skipped && self.problems.kept.iter().all(|problem| problem.column != column.name) {
+                let place = CellPlace { row, line: row, column: &column.name, value: "" };
+                self.problems.keep(
+                    &place,
+                    ProblemCode::ColumnSkipped,
+                    "the column is not imported unless you assign it",
+                );
+            }
         }
+        self.accept(QuestionId::Map);
     }
 
     /// Warns once of each location in the file for which `problem` returns a message.

@@ -77,6 +77,7 @@ impl ImportedProduct {
                 ("needs_shipping", variant.needs_shipping, true),
                 ("can_backorder", variant.can_backorder && variant.is_tracked, false),
                 ("sellable", variant.sellable, true),
+                ("gift_card", variant.is_gift_card, false),
             ] {
                 if value != default {
                     fields[name] = value.into();

@@ -9,8 +9,11 @@ const SALE_PRICES: &str = "sale price|special price|offer price|promo price|prom
     aktionspreis|angebotspreis|sonderpreis|prix promo|prix promotionnel|prix soldé|tarif promo|precio de oferta|precio oferta|\
     precio rebajado|prezzo in offerta|prezzo offerta|prezzo scontato|prezzo promo|促销价|促销价格|活动价|特价|折扣价|优惠价|\
     セール価格|特価|特別価格";
-const USUAL_PRICES: &str = "regular price|list price|normal price|original price|normalpreis|regulärer preis|listenpreis|\
-    prix normal|tarif régulier|precio normal|precio regular|prezzo di listino|prezzo pieno|原价|通常価格|定価";
+/// Names of the price that buyers pay unless there is a sale.
+const REGULAR_PRICES: &str = "regular price|normal price|normalpreis|regulärer preis|prix normal|tarif régulier|precio normal|\
+    precio regular|prezzo pieno|常规售价|通常価格";
+/// Names that mean that price only beside a sale price.
+const LIST_PRICES: &str = "list price|original price|listenpreis|prezzo di listino|原价|定価";
 const SALES: &str = "sale|special|offer|promo|promotion|discount|aktion|angebot|aktionspreis|angebotspreis|sonderpreis|\
     aktionsbeginn|aktionsende|aktionszeitraum|soldes|oferta|offerta|促销|活动|特价|セール|特価";
 const STARTS: &str = "from|start|starts|ab|von|beginn|aktionsbeginn|startdatum|début|desde|inicio|dal|inizio|开始|開始";
@@ -35,7 +38,11 @@ pub fn is_sale_price(key: &str) -> bool {
 }
 
 pub fn is_usual_price(key: &str) -> bool {
-    is_named(key, USUAL_PRICES)
+    is_regular_price(key) || is_named(key, LIST_PRICES)
+}
+
+pub fn is_regular_price(key: &str) -> bool {
+    is_named(key, REGULAR_PRICES)
 }
 
 pub fn is_about_sale(key: &str) -> bool {

@@ -1,7 +1,7 @@
 //! Converts cells to values, and collects products and problems. All formats use it, so that the
 //! same cell has the same meaning in each.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 
 use agora_domain::{
     Currency, Money,
@@ -15,11 +15,12 @@ use xxhash_rust::xxh3::xxh3_64;
 use crate::{
     amount::{AmountError, DecimalMark, narrow, parse_decimal, separate_currency, sign_fits, without_pieces},
     catalogue::{
-        Catalogue, ImportedPrice, ImportedProduct, ImportedVariant, PriceTag, SalePrice, Visibility, yes_or_no,
+        Catalogue, ImportedPrice, ImportedProduct, ImportedVariant, PriceTag, SalePrice, UNTAXED_CLASS, Visibility,
+        yes_or_no,
     },
     copies::{Copies, ENTRY_BYTES},
-    dates::day,
     escape::{shorten, split_marked, unescape_code, unescape_text},
+    markets::{MarketCurrencies, market_key},
     moments::Clock,
     price_lists::LISTED_PRICES_MAX,
     problem::{ProblemCode, Problems},
@@ -108,6 +109,9 @@ pub struct Shelf {
     pub problems: Problems,
     pub catalogue: Catalogue,
     pub copies: Copies,
+    pub markets: MarketCurrencies,
+    /// The name and the currency of each market that has prices, by its key.
+    pub priced_markets: BTreeMap<String, (String, Currency)>,
     /// Whether the file contains codes exactly as they are, so that only apostrophes before formulas
     /// are removed.
     pub has_exact_codes: bool,
@@ -129,6 +133,8 @@ impl Shelf {
             problems: Problems::default(),
             catalogue: Catalogue::default(),
             copies: Copies::default(),
+            markets: MarketCurrencies::default(),
+            priced_markets: BTreeMap::new(),
             has_exact_codes: false,
             may_share_codes: false,
             listed_prices: 0,
@@ -198,6 +204,20 @@ impl Shelf {
     pub fn tax_class(&mut self, cells: &Cells<'_>, column: Option<ColumnIndex>) -> Option<String> {
         let class = fit_text(one_line(&self.text(cells, column)).trim(), PRICE_CODE_CHARS_MAX);
         (!class.is_empty() && !class.eq_ignore_ascii_case("standard")).then_some(class)
+    }
+
+    /// Returns [`Self::tax_class`], unless the column `status` says that the goods are not taxed.
+    pub fn taxed_class(
+        &mut self,
+        cells: &Cells<'_>,
+        status: Option<ColumnIndex>,
+        class: Option<ColumnIndex>,
+    ) -> Option<String> {
+        // With `shipping`, only the shipping is taxed.
+        match self.flag_or(cells, status, &[("taxable", true), ("shipping", false), ("none", false)]) {
+            Some(false) => Some(UNTAXED_CLASS.to_owned()),
+            Some(true) | None => self.tax_class(cells, class),
+        }
     }
 
     /// Reports a variant whose tax class is not that of its product, which has one for all.
@@ -302,6 +322,23 @@ impl Shelf {
         Err(Skipped)
     }
 
+    /// Returns the price for a market, or `None` for an empty cell.
+    ///
+    /// # Errors
+    /// When the cell is not a valid price.
+    pub fn market_price(&mut self, place: &CellPlace<'_>, market: &str) -> Result<Option<PriceTag>, Skipped> {
+        if place.value.is_empty() {
+            return Ok(None);
+        }
+
+        let key = market_key(market);
+        let currency = self.markets.of(&key).or(self.terms.currency);
+        if let Some(currency) = currency {
+            self.priced_markets.entry(key).or_insert_with(|| (market.to_owned(), currency));
+        }
+        self.price_at(place, currency)
+    }
+
     /// Returns the price that a variant must have.
     ///
     /// # Errors
@@ -362,7 +399,7 @@ impl Shelf {
     /// Returns the first and the last day of the sale whose price is at `place`.
     /// Without a readable end the sale would never stop, so it is then reported and left out.
     pub fn sale_days(&mut self, place: &CellPlace<'_>, dates: [&str; 2]) -> Option<[Option<String>; 2]> {
-        let days = dates.map(day);
+        let days = dates.map(|text| self.clock.day(text));
         let is_unclear = dates.iter().zip(&days).any(|(text, day)| !text.is_empty() && day.is_none());
         let [from, until] = days;
         let is_never = from.as_ref().zip(until.as_ref()).is_some_and(|(from, until)| from > until);
@@ -591,12 +628,12 @@ impl Shelf {
             return Err(Skipped);
         }
         let hash = |text: &str| xxh3_64(text.as_bytes());
-        let origin = [hash(handle), hash(&options.join("\n"))];
+        let origin = origin_of(handle, options);
         let earlier = self.origins.get(&hash(&code)).filter(|_| !self.is_free(&code));
         let may_share = given.is_empty() || self.may_share_codes;
         let is_shared = earlier.is_some_and(|earlier| *earlier != origin && (may_share || earlier[0] == origin[0]));
         if is_shared {
-            code = fit_code(&format!("{code}-{:06x}", (origin[0].rotate_left(1) ^ origin[1]) >> 40));
+            code = with_ending(&code, handle, options);
         }
         if let Some(first) = self.codes.get(&code) {
             let message = match given.as_str() {
@@ -637,6 +674,16 @@ impl Shelf {
     pub fn claim(&mut self, variant: &ImportedVariant) {
         self.codes.insert(variant.sku_code.clone(), variant.row);
     }
+}
+
+fn origin_of(handle: &str, options: &[String]) -> [u64; 2] {
+    [xxh3_64(handle.as_bytes()), xxh3_64(options.join("\n").as_bytes())]
+}
+
+/// Returns the code that a variant gets if an earlier one has `code`.
+pub fn with_ending(code: &str, handle: &str, options: &[String]) -> String {
+    let [product, variant] = origin_of(handle, options);
+    fit_code(&format!("{code}-{:06x}", (product.rotate_left(1) ^ variant) >> 40))
 }
 
 /// Returns whether a cell for a code says that there is none.

@@ -11,7 +11,7 @@ use std::{
 
 use crate::{
     OpenFile,
-    amount::Evidence,
+    amount::{DecimalMark, Evidence},
     assignment::{PlainTable, assign, unknown_header},
     catalogue::Catalogue,
     container::{Container, START_BYTES, refuse_other_texts},
@@ -19,17 +19,19 @@ use crate::{
     encoding::{Decoded, TextEncoding, detect},
     error::FileError,
     escape::shorten,
-    formats::{self, ImportKind, Recognise, RowReader, prestashop, prestashop_combinations, record_tables},
+    fields::ColumnField,
+    formats::{self, ImportKind, Properties, Recognise, RowReader, prestashop, prestashop_combinations, record_tables},
+    further_columns::FurtherColumns,
     further_headers::FurtherHeaders,
     joined_sheets::JoinedSheets,
     json_lines::JsonLines,
     moments::DateEvidence,
     paired_tables::{PAIRED_COLUMNS_MAX, TablePlace},
-    problem::{ProblemCode, Problems},
-    question::{ImportAnswers, Question, about_compare_at, about_dates, about_encoding, about_numbers},
+    problem::{ProblemCode, Problems, Severity},
+    question::{ImportAnswers, Question, about_compare_at, about_dates, about_encoding, about_markets, about_numbers},
     shelf::{Shelf, Terms},
     table::{CellPlace, Cells, Columns},
-    workbook::NO_RESULT,
+    workbook::{NO_RESULT, NUMBER_MARK, with_marks},
     xml::FeedEntries,
 };
 
@@ -135,6 +137,15 @@ impl Input<'_> {
     }
 
     fn records<'a>(&'a self, layout: &'a Layout) -> Result<Records<'a>, FileError> {
+        let records = self.marked_records(layout)?;
+        if self.file.workbook.is_none() {
+            return Ok(records);
+        }
+        Ok(Box::new(records.map(|record| record.map(|record| with_marks(record, |_| ".")))))
+    }
+
+    /// Returns the rows with [`NUMBER_MARK`] in the numbers of a workbook.
+    fn marked_records<'a>(&'a self, layout: &'a Layout) -> Result<Records<'a>, FileError> {
         Ok(match layout {
             Layout::Text { number, delimiter } => {
                 Box::new(Delimited::new(Decoded::new(self.file.open_text(*number)?, self.encoding), *delimiter))
@@ -149,7 +160,7 @@ impl Input<'_> {
                     let moved = move |record: Result<Record, FileError>| {
                         record.map(|record| places[at].moved(record)).transpose()
                     };
-                    self.records(&both[at]).map(|records| records.filter_map(moved))
+                    self.marked_records(&both[at]).map(|records| records.filter_map(moved))
                 });
                 Box::new(first?.chain(second?))
             }
@@ -214,29 +225,19 @@ pub fn read<'a>(open: &'a OpenFile<'a>, answers: &ImportAnswers) -> Result<ReadF
     questions.extend(table.iter().flat_map(|table| table.questions(answers)));
     let hints = table.as_ref().map(|table| table.hints.clone()).unwrap_or_default();
     let mut properties = reader.properties();
-    // Numbers in a workbook and in JSON are stored with a point.
-    properties.has_points |= matches!(layout.first(), Layout::Sheets(_) | Layout::JsonLines);
-
-    let mut evidence = Evidence::default();
-    let mut dates = DateEvidence::default();
+    // Numbers in JSON are stored with a point.
+    properties.has_points |= matches!(layout.first(), Layout::JsonLines);
+    let mut further = FurtherColumns::take(&mut columns, table.as_ref(), properties.kind.mode());
     if !properties.kind.mode().is_about_goods() {
         FileError::check_count(rows, RECORD_ROWS_MAX, "rows")?;
     }
-    for record in input.records(&layout)? {
-        let record = record?;
-        if record.row <= header_row || record.is_blank() {
-            continue;
-        }
-        let cells = Cells { columns: &columns, record: &record };
-        properties.prices.iter().for_each(|column| evidence.add(cells.text(Some(*column))));
-        properties.dates.iter().for_each(|column| dates.add(cells.text(Some(*column))));
-    }
+    let (evidence, dates) = survey(input.marked_records(&layout)?, (header_row, &columns), &properties, &further)?;
     let (terms, about_numbers) = about_numbers(&properties, &evidence, &hints, answers);
     questions.extend(about_numbers);
     let (clock, about_dates) = about_dates(&dates, answers);
-    questions.extend(about_dates);
 
     let mut shelf = Shelf::new(terms, clock);
+    shelf.markets.clone_from(&answers.markets);
     input.report(&layout, &columns, &mut shelf.problems);
     if let Some(table) = &table {
         table.report_columns(header_row, &columns, &mut shelf.problems);
@@ -244,8 +245,12 @@ pub fn read<'a>(open: &'a OpenFile<'a>, answers: &ImportAnswers) -> Result<ReadF
     let unused: BTreeSet<String> = columns.unused().into_iter().collect();
     let mut headers = FurtherHeaders::new(&columns, header_row, shelf.terms.currency);
     let mut has_nulls = false;
-    for record in input.records(&layout)? {
+    let marks = decimal_marks(&columns, table.as_ref(), terms.mark);
+    for record in input.marked_records(&layout)? {
         let mut record = record?;
+        if input.file.workbook.is_some() {
+            record = with_marks(record, |at| marks.get(at).copied().unwrap_or("."));
+        }
         if table.is_some() && record.row > header_row {
             clear_nulls(&mut record, &columns, &mut has_nulls, &mut shelf.problems);
         }
@@ -255,6 +260,7 @@ pub fn read<'a>(open: &'a OpenFile<'a>, answers: &ImportAnswers) -> Result<ReadF
             if !is_admitted || !has_room(&cells, &mut shelf.problems) {
                 reader.note_rejected(&cells);
             } else if !columns.is_header(&record) && !columns.has_only_unused(&record) {
+                further.keep(&cells, &mut shelf);
                 match is_calculated(&cells, &unused, &mut shelf.problems) {
                     true => reader.read(&cells, &mut shelf),
                     false => reader.note_rejected(&cells),
@@ -266,7 +272,16 @@ pub fn read<'a>(open: &'a OpenFile<'a>, answers: &ImportAnswers) -> Result<ReadF
     }
     reader.finish(&mut shelf);
     shelf.copies.check()?;
+    further.complete(&mut shelf);
+    shelf.catalogue.remove_failed(&shelf.problems);
     shelf.limit_listed_prices();
+
+    // A sale is left out until its days are clear.
+    let lacks_sales = shelf.problems.count(ProblemCode::InvalidDate, Severity::Warning) > 0;
+    questions.extend(
+        about_dates.filter(|question| lacks_sales || !question.is_open || !properties.kind.mode().is_about_goods()),
+    );
+    questions.extend(about_markets(&shelf));
     questions.extend(about_compare_at(&mut shelf.catalogue, answers));
     shelf.catalogue.check_uncounted(&mut shelf.problems);
     shelf.problems.sort();
@@ -289,6 +304,51 @@ pub fn read<'a>(open: &'a OpenFile<'a>, answers: &ImportAnswers) -> Result<ReadF
         catalogue: shelf.catalogue,
         problems: shelf.problems,
     })
+}
+
+/// Returns what the amounts and the dates below the header say about their notation. A cell of a
+/// workbook that stores a number says nothing about those that store a text.
+fn survey(
+    records: Records<'_>,
+    (header_row, columns): (u64, &Columns),
+    properties: &Properties,
+    further: &FurtherColumns,
+) -> Result<(Evidence, DateEvidence), FileError> {
+    let mut prices = Evidence::default();
+    let mut costs = Evidence::default();
+    let mut dates = DateEvidence::default();
+    let cost_columns = further.amounts();
+    for record in records {
+        let record = record?;
+        if record.row <= header_row || record.is_blank() {
+            continue;
+        }
+
+        let cells = Cells { columns, record: &record };
+        for (evidence, positions) in [(&mut prices, &properties.prices), (&mut costs, &cost_columns)] {
+            for text in positions.iter().map(|at| cells.text(Some(*at))) {
+                match text.split_once(NUMBER_MARK) {
+                    Some((whole, rest)) => evidence.add(&[whole, rest.trim_start_matches(char::is_numeric)].concat()),
+                    None => evidence.add(text),
+                }
+            }
+        }
+        properties.dates.iter().for_each(|column| dates.add(cells.text(Some(*column))));
+    }
+
+    if !prices.has_marks() {
+        prices.adopt_marks(costs);
+    }
+    Ok((prices, dates))
+}
+
+/// Returns the mark with which the stored numbers of each column are read like its texts. Codes keep their point.
+fn decimal_marks(columns: &Columns, table: Option<&PlainTable>, mark: DecimalMark) -> Vec<&'static str> {
+    let is_code = |at: usize| match table {
+        Some(table) => matches!(table.columns[at].field, ColumnField::Sku | ColumnField::OrderNo | ColumnField::Option),
+        None => columns.key(at).contains("sku"),
+    };
+    (0..columns.len()).map(|at| if mark == DecimalMark::Comma && !is_code(at) { "," } else { "." }).collect()
 }
 
 /// Some rows of a file, unchanged.

@@ -105,6 +105,10 @@ impl Columns {
         self.is_used = (0..self.len()).map(is_used).collect();
     }
 
+    pub fn is_used(&self, column: ColumnIndex) -> bool {
+        self.is_used[column]
+    }
+
     pub fn len(&self) -> usize {
         self.names.len()
     }

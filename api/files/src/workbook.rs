@@ -17,6 +17,8 @@ use crate::{
 
 /// Stands for a formula that a program wrote without its result.
 pub const NO_RESULT: &str = "#NOT_CALCULATED!";
+/// The decimal mark of cells that store a number, which tells them from texts. Unicode reserves it for such use.
+pub const NUMBER_MARK: &str = "\u{fdd0}";
 /// Maximum size of all XML that is read, in bytes.
 const XML_BYTES_MAX: u64 = 512 * 1024 * 1024;
 /// Maximum size of what is kept of a workbook, and of the text that its cells show, in bytes. A shared
@@ -90,9 +92,22 @@ impl Workbook {
 
     /// Returns the rows of a sheet. Rows without cells are left out, but counted.
     pub fn rows(&self, sheet: usize) -> impl Iterator<Item = Record> {
+        self.marked_rows(sheet).map(|record| with_marks(record, |_| "."))
+    }
+
+    /// Returns [`Self::rows`] with [`NUMBER_MARK`] in their numbers.
+    pub fn marked_rows(&self, sheet: usize) -> impl Iterator<Item = Record> {
         let rows = self.sheets[sheet].rows(&self.texts);
         rows.map(|(row, cells)| Record { row, line: row, cells: cells.into_iter().map(str::to_owned).collect() })
     }
+}
+
+/// Replaces [`NUMBER_MARK`] by the decimal mark of each column.
+pub fn with_marks(mut record: Record, mark: impl Fn(usize) -> &'static str) -> Record {
+    for (at, cell) in record.cells.iter_mut().enumerate().filter(|(_, cell)| cell.contains(NUMBER_MARK)) {
+        *cell = cell.replace(NUMBER_MARK, mark(at));
+    }
+    record
 }
 
 fn check_text(bytes: usize) -> Result<(), FileError> {
@@ -343,7 +358,12 @@ impl<'a> WorkbookParts<'a> {
                 let style = self.styles.get(attribute(&cell.attributes, "s").parse().unwrap_or(0));
                 let format = style.and_then(|id| self.formats.get(id)).unwrap_or(&NumberFormat::General);
                 let shown = format.show(stored, self.is_1904);
-                return Ok(Some((CellValue::Text(shown.text), shown.is_rounded)));
+                let mut text = shown.text;
+                let mut points = text.rmatch_indices('.').map(|(at, _)| at);
+                if let Some(at) = points.find(|at| text[at + 1..].starts_with(|next: char| next.is_ascii_digit())) {
+                    text.replace_range(at..=at, NUMBER_MARK);
+                }
+                return Ok(Some((CellValue::Text(text), shown.is_rounded)));
             }
             "b" => if matches!(stored, "1" | "true") { "TRUE" } else { "FALSE" }.to_owned(),
             _ => decode_characters(stored.to_owned()),

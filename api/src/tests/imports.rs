@@ -140,7 +140,7 @@ async fn products_are_imported_in_the_background_and_only_once() {
 
     let import = bench.ended(&import).await;
     assert_eq!((&import["status"], counts(&import)), (&json!("COMPLETED"), [4, 0, 0, 0]), "{import}");
-    assert_eq!((&import["done"], &import["total"], &import["errors"]), (&json!(4), &json!(4), &json!(4)));
+    assert_eq!((&import["done"], &import["total"], &import["errors"]), (&json!(4), &json!(4), &json!(3)));
     let problems = bench.problems(&import).await;
     assert_eq!(problems.len(), 7);
     assert!(problems.iter().all(|problem| problem["row"].as_u64() > Some(0)), "{problems:?}");

@@ -59,6 +59,7 @@ mod member_addresses;
 mod metrics;
 mod misuse;
 mod moving;
+mod moving_facts;
 mod moving_in;
 mod moving_orders;
 mod notification_channels;

@@ -221,6 +221,7 @@ fn body_attributes(visit: &Visit, shop: &ShopFrame) -> Variable {
 
 fn meta(visit: &Visit, shop: &ShopFrame, head: &PageHead) -> Markup {
     let title = match &head.title {
+        Some(title) if title.ends_with(&format!(" {}", shop.name)) && head.subject.is_some() => title.clone(),
         Some(title) => format!("{title} · {}", shop.name),
         None => shop.name.clone(),
     };

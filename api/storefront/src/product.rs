@@ -102,13 +102,13 @@ pub fn product_page(visit: &Visit, shop: &ShopFrame, view: &ProductPageContent<'
     }
 
     let head = PageHead {
-        title: Some(content.title.clone()),
+        title: Some(content.seo_title.as_ref().unwrap_or(&content.title).clone()),
         picture: content.media.first().map(|picture| picture_path(&picture.hash, 1_200)),
         subject: Some(subject),
         category: categories.first().map(|category| category.id),
         news: format!("{price}, {stock}"),
         is_listed: !content.hidden,
-        ..PageHead::new(path, description)
+        ..PageHead::new(path, content.seo_description.as_ref().unwrap_or(description))
     };
     (head, main)
 }

@@ -42,8 +42,11 @@ pub struct ImportArgs {
     #[arg(long, value_name = "ORDER")]
     pub dates: Option<DateOrder>,
     /// Whether compare-at prices are the lowest before a reduction, or the manufacturer's recommendations
-    #[arg(long, value_name = "KIND", value_parser = ["prior", "recommended"])]
+    #[arg(long, value_name = "KIND", value_parser = ["prior", "recommended", "unknown"])]
     pub compare_at: Option<String>,
+    /// Currencies of the markets in a file of Shopify: sweden=SEK,canada=CAD
+    #[arg(long, value_name = "MARKET=CODE,…")]
+    pub markets: Vec<String>,
     /// Also change the prices of SKUs that exist already, if the file contains products
     #[arg(long)]
     pub update_prices: bool,

@@ -300,6 +300,8 @@ fn tasting() -> Value {
     json!({
         "title": "Online tea tasting",
         "description": "One hour with our tea master, by video call.",
+        "seo_title": "Chinese tea tasting, live online",
+        "seo_description": "Learn to brew and taste Chinese tea in a video call of one hour.",
         "status": "ACTIVE",
         "tags": ["线上品茶课"],
         "variants": [{"code": "TASTING-1", "price": price, "counts_stock": false, "needs_shipping": false}],

@@ -10,7 +10,7 @@ use std::{fs::File, io, path::Path, time::Duration};
 
 use agora_client::{Client, http_port::HttpPort};
 use agora_domain::shop::GeneralSettings;
-use agora_files::{FileReport, ImportAnswers, ImportKind, ReadFile, TableMode};
+use agora_files::{FileReport, ImportAnswers, ImportKind, QuestionId, ReadFile, TableMode};
 use anyhow::{Context, bail};
 use serde::Serialize;
 use serde_json::Value;
@@ -53,28 +53,40 @@ pub async fn run(args: &ImportArgs) -> anyhow::Result<()> {
         dates: args.dates,
         compare_at: args.compare_at.as_deref().and_then(agora_domain::catalogue::CompareAtKind::named),
         has_prior_prices: false,
+        is_compare_at_unknown: args.compare_at.is_some(),
+        markets: args.markets.join(",").parse().context("--markets")?,
         shop_currency: settings.currency,
         time_zone: settings.time_zone,
     };
     let mut file = read(&args.file, &answers)?;
     let mut planned = Value::Null;
+    let has_crossed_prices =
+        file.catalogue.variants().any(|variant| variant.compare_at.is_some() || variant.sale.is_some());
     // Only the shop knows earlier assignments, and what it has already. Without its currency, it is
     // probably not running.
     if let Some((endpoints, key)) = &cluster
-        && (file.table.is_some() || (!args.yes && has_records(&file)))
+        && (file.table.is_some()
+            || has_crossed_prices
+            || file.has_open_questions()
+            || (!args.yes && has_records(&file)))
         && (args.yes || answers.shop_currency.is_some())
         && let Ok(preview) = upload::preview(args, endpoints, key).await
     {
-        if preview["table"]["is_remembered"] == true {
+        let questions = list(&preview, "questions");
+        answers.has_prior_prices = questions.iter().any(|question| question["id"] == "compare_at");
+        let is_remembered = preview["table"]["is_remembered"] == true;
+        if is_remembered {
             let columns = list(&preview["table"], "columns").iter().zip(1_usize..);
             let pairs: Vec<String> = columns.map(|(column, at)| format!("{at}={}", text(column, "field"))).collect();
             answers.map = Some(pairs.join(",").parse()?);
             let mode = text(&preview["table"], "mode").parse::<TableMode>().ok();
             answers.mode = answers.mode.or(mode.filter(|mode| !mode.is_about_goods()));
-            file = read(&args.file, &answers)?;
-            file.table.iter_mut().for_each(|table| table.is_remembered = true);
         }
-        let questions = list(&preview, "questions");
+        if is_remembered || answers.has_prior_prices {
+            file = read(&args.file, &answers)?;
+            file.table.iter_mut().for_each(|table| table.is_remembered = is_remembered);
+        }
+
         let asks = |id: &str| questions.iter().any(|question| question["id"] == id && question["is_open"] == true);
         // The shop decides, because scripts from before these questions cannot answer them.
         if !asks("map") {
@@ -83,13 +95,18 @@ pub async fn run(args: &ImportArgs) -> anyhow::Result<()> {
         if asks("mode") {
             file.ask_for_mode(true);
         }
+        for id in [QuestionId::Currency, QuestionId::Markets, QuestionId::CompareAt, QuestionId::Dates] {
+            if !asks(id.name()) {
+                file.accept(id);
+            }
+        }
         planned = preview;
     }
     let name = args.file.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
     if !args.yes {
         show(args, &file, &name, None)?;
         if !args.access.json {
-            print(&summary::plan(&planned)?)?;
+            print(&summary::plan(&planned, &file)?)?;
         }
         return Ok(());
     }

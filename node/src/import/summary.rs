@@ -1,10 +1,12 @@
 //! What a file contains, and what is wrong with it, as text for people.
 
+use std::collections::BTreeSet;
+
 use agora_client::table::{self, Column, figures, grouped, words};
 use agora_domain::catalogue::ImportCounts;
 use agora_files::{
-    ColumnField, Effect, ImportKind, PlainTable, PriceTag, Question, QuestionId, ReadFile, RowIssue, RowProblem,
-    Severity, TableMode,
+    ColumnField, Effect, ImportKind, PlainTable, PriceTag, Question, QuestionId, ReadFile, RowIssue, Severity,
+    TableMode, Visibility,
 };
 use serde_json::Value;
 
@@ -31,7 +33,9 @@ fn number(count: usize, one: &str) -> String {
 /// Returns the options that answer the open questions, with the answer that was used.
 pub fn flags(file: &ReadFile) -> String {
     let open = file.questions.iter().filter(|question| question.is_open);
-    open.map(|question| format!("--{} {}", question.id.name(), question.answer)).collect::<Vec<_>>().join(" ")
+    open.map(|question| format!("--{} {}", question.id.name().replace('_', "-"), question.answer))
+        .collect::<Vec<_>>()
+        .join(" ")
 }
 
 /// Formats the whole summary. `result` is what was imported, if anything was.
@@ -62,16 +66,21 @@ pub fn text(file: &ReadFile, name: &str, result: Option<&Uploaded>) -> String {
     text
 }
 
-/// Formats what the shop's preview says about customers, past orders or tracking numbers.
-pub fn plan(preview: &Value) -> anyhow::Result<String> {
-    let Some(plan) = preview.get("plan") else { return Ok(String::new()) };
-    let ImportCounts { created, changed, unchanged, failed } = stored(plan)?;
-    let issues: Vec<RowIssue> = typed(&preview["issues"])?;
+/// Formats what only the shop's preview says about a file.
+pub fn plan(preview: &Value, file: &ReadFile) -> anyhow::Result<String> {
+    let mut text = String::new();
+    if let Some(plan) = preview.get("plan") {
+        let ImportCounts { created, changed, unchanged, failed } = stored(plan)?;
+        let rejected = failed + file.problems.failed_rows.len() as u64;
+        text =
+            format!("\nIn this shop: {created} new, {changed} changed, {unchanged} unchanged, {rejected} rejected\n");
+    }
 
-    let mut text =
-        format!("\nIn this shop: {created} new, {changed} changed, {unchanged} unchanged, {failed} rejected\n");
-    // The problems of the file alone are in the table, with their column.
-    for issue in issues.iter().filter(|issue| issue.column.is_empty()).take(PROBLEMS_SHOWN) {
+    // The problems of the file alone are in the table.
+    let known = file.problems.listed();
+    let issues: Option<Vec<RowIssue>> = typed(&preview["issues"])?;
+    let is_new = |issue: &&RowIssue| known.iter().all(|one| one.row != issue.row || one.code != issue.code);
+    for issue in issues.iter().flatten().filter(is_new).take(PROBLEMS_SHOWN) {
         text.push_str(&format!("row {}, {}: {}\n", issue.row, one_line(&issue.value), one_line(&issue.message)));
     }
     Ok(text)
@@ -137,8 +146,10 @@ fn contents(file: &ReadFile, text: &mut String) {
         text.push_str(&format!("prices: lowest {lowest}, median {median}, highest {highest}\n"));
     }
     let pictures: usize = catalogue.products().map(|product| product.pictures.len()).sum();
-    let untracked = catalogue.variants().filter(|variant| variant.on_hand.is_none()).count();
+    let untracked = catalogue.variants().filter(|variant| variant.is_tracked && variant.on_hand.is_none()).count();
+    let drafts = catalogue.products().filter(|product| product.status == Visibility::Draft).count();
     for (count, one, note) in [
+        (drafts, "draft", "that buyers will not see: publish them later, or write active in a column Status"),
         (pictures, "picture", "only imported with --pictures"),
         (untracked, "variant", "without a number of units: the stock begins at 0"),
     ] {
@@ -173,7 +184,7 @@ fn problems(file: &ReadFile, text: &mut String) {
     if problems.errors + problems.warnings == 0 {
         return;
     }
-    let cell = |problem: &RowProblem| {
+    let cell = |problem: &RowIssue| {
         let value = one_line(&problem.value);
         let value = match value.char_indices().nth(VALUE_CHARS_SHOWN) {
             Some((end, _)) => format!("{}…", &value[..end]),
@@ -194,21 +205,26 @@ fn problems(file: &ReadFile, text: &mut String) {
             one_line(&problem.message),
         ]
     };
-    let rows: Vec<Vec<String>> = problems.kept.iter().take(PROBLEMS_SHOWN).map(cell).collect();
+    let rows: Vec<Vec<String>> = problems.listed().iter().take(PROBLEMS_SHOWN).map(cell).collect();
     text.push_str(&table::render(&COLUMNS, &rows));
     let sum = |count: u64, one: &str| number(usize::try_from(count).unwrap_or(usize::MAX), one);
     text.push_str(&format!("{}, {}", sum(problems.errors, "error"), sum(problems.warnings, "warning")));
     if problems.errors + problems.warnings > PROBLEMS_SHOWN as u64 {
         text.push_str(&format!("; the first {PROBLEMS_SHOWN} are shown, --json prints more"));
+        let issues = problems.listed();
+        let counts = BTreeSet::from_iter(issues.iter().map(|issue| (&issue.code, issue.count.unwrap_or(1))));
+        for (code, count) in counts {
+            text.push_str(&format!("\n{:>9} {code}", grouped(count)));
+        }
     }
     text.push_str("\n\n");
 }
 
 fn about(question: &Question, text: &mut String) {
-    let name = question.id.name();
+    let name = question.id.name().replace('_', "-");
     let state = if question.is_open { "used for this preview" } else { "chosen" };
     text.push_str(&format!("{} {} is {state}.\n", question.text, question.answer));
-    for choice in &question.options {
+    for choice in question.options.iter().take(NAMES_SHOWN) {
         text.push_str(&format!("  --{name} {:<14} {}\n", choice.value, one_line(&choice.preview)));
     }
     text.push('\n');
@@ -229,6 +245,7 @@ tee.csv: Spreadsheet, 3 rows, utf-8
 
 2 products with 2 variants
 prices: lowest 9.90 CNY, median 1299.00 CNY, highest 1299.00 CNY
+2 drafts that buyers will not see: publish them later, or write active in a column Status
 
 ROW  LINE  COLUMN   VALUE  THE ROW IS  PROBLEM
   3     3  Preis    19.90  rejected    not a number with a decimal comma

@@ -9,7 +9,7 @@ use std::{
 use agora_api::responses::PageView;
 use agora_client::{Answer, Client, http_port::HttpPort};
 use agora_domain::catalogue::{ImportCounts, ImportStatus};
-use agora_files::{AmountUnit, ReadFile, RowIssue, Severity};
+use agora_files::{AmountUnit, Effect, ReadFile, RowIssue, Severity};
 use anyhow::{Context, anyhow, bail};
 use bytes::Bytes;
 use serde::Serialize;
@@ -102,7 +102,7 @@ pub async fn upload(
     let id = start(args, endpoints, key, file, bytes).await?;
     let client = Client::new(endpoints.to_vec(), Some(key), REQUEST_TIMEOUT)?;
     let import = wait(&client, &id).await?;
-    let (unknown, problems) = problems(&client, &id, file.problems.kept.len()).await?;
+    let (unknown, problems) = problems(&client, &id, &file.problems.listed()).await?;
 
     // `Import` needs its secrets, and `ImportResults` would reject a count that a later release adds.
     let counts = |part: &str| import["results"].get(part).map_or(Ok(ImportCounts::default()), stored);
@@ -114,7 +114,8 @@ pub async fn upload(
     let has_records = records != ImportCounts::default();
     let (mut failures, mut warnings) = (Vec::new(), Vec::new());
     for problem in &problems {
-        let lines = if has_records && problem.severity == Severity::Warning { &mut warnings } else { &mut failures };
+        let is_note = problem.effect == Effect::Kept || has_records && problem.severity == Severity::Warning;
+        let lines = if is_note { &mut warnings } else { &mut failures };
         lines.push(format!("row {}, {}: {}", problem.row, problem.value, problem.message));
     }
     file.skip_unknown_skus(|code| !unknown.contains(code));
@@ -178,11 +179,12 @@ pub async fn preview(args: &ImportArgs, endpoints: &[HttpPort], key: &str) -> an
     Ok(send(endpoints, key, &path, std::fs::read(&args.file)?).await?.body)
 }
 
-fn table_answers(args: &ImportArgs) -> [(&'static str, Option<String>); 4] {
+fn table_answers(args: &ImportArgs) -> [(&'static str, Option<String>); 5] {
     [
         ("map", args.map.as_ref().map(ToString::to_string)),
         ("mode", args.mode.map(|mode| mode.name().to_owned())),
         ("compare_at", args.compare_at.clone()),
+        ("markets", (!args.markets.is_empty()).then(|| args.markets.join(","))),
         ("dates", args.dates.map(|order| order.name().to_owned())),
     ]
 }
@@ -219,16 +221,17 @@ async fn wait(client: &Client, id: &str) -> anyhow::Result<Value> {
     }
 }
 
-/// Returns the codes of SKUs that the shop does not have, and all other problems. `skipped` is the
-/// number of problems that are already known from reading the file.
-async fn problems(client: &Client, id: &str, skipped: usize) -> anyhow::Result<(BTreeSet<String>, Vec<RowIssue>)> {
-    let (mut unknown, mut others, mut seen, mut cursor) = (BTreeSet::new(), Vec::new(), 0, String::new());
+/// Returns the codes of SKUs that the shop does not have, and all other problems. `known` are
+/// those that reading the file has shown already.
+async fn problems(client: &Client, id: &str, known: &[RowIssue]) -> anyhow::Result<(BTreeSet<String>, Vec<RowIssue>)> {
+    let mut unknown = BTreeSet::new();
+    let mut others = Vec::new();
+    let mut cursor = String::new();
     for _ in 0..PAGES_MAX {
         let path = format!("/api/v2/imports/{id}/problems?limit={PAGE}&cursor={}", encode(&cursor));
         let page: PageView<RowIssue> = typed(&client.get(&path).await?.body)?;
         for problem in page.data {
-            seen += 1;
-            if seen <= skipped {
+            if known.iter().any(|one| one.row == problem.row && one.code == problem.code) {
                 continue;
             }
             if problem.code == "UNKNOWN_SKU" {

@@ -82,7 +82,7 @@ fn an_import_without_yes_only_shows_the_file() {
     let output = agora(&["import", &file.to_string_lossy()]);
     let stdout = String::from_utf8_lossy(&output.stdout);
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    assert!(stdout.contains("4 products with 6 variants") && stdout.contains("4 errors, 3 warnings"), "{stdout}");
+    assert!(stdout.contains("4 products with 7 variants") && stdout.contains("3 errors, 4 warnings"), "{stdout}");
     assert!(stdout.ends_with("Nothing was imported. To import the file, add: --currency CNY --yes\n"), "{stdout}");
     fails(&["import", &file.to_string_lossy(), "--yes"], 1, "no node addresses: give --endpoints");
 }

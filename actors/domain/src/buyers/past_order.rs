@@ -142,6 +142,10 @@ pub struct PastOrder {
     /// What the old shop has refunded.
     #[schemars(default, transform = form::price)]
     pub refunded_minor: i64,
+    /// Whether the old shop has kept the payment of a cancelled order. Otherwise such an order without
+    /// `refunded_minor` counts as refunded in full. Absent if false.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub payment_kept: bool,
     /// The codes that were used in the old shop.
     #[schemars(default, transform = form::example("SPRING"))]
     pub coupon_codes: Vec<String>,
@@ -221,6 +225,7 @@ impl PastOrder {
             tax_minor: 0,
             total_minor: 0,
             refunded_minor: 0,
+            payment_kept: false,
             coupon_codes: Vec::new(),
             shipping_address: None,
             billing_address: None,
@@ -300,7 +305,11 @@ impl DocumentBody for PastOrder {
         read_permission: Permission::CustomersRead,
         audit_topic: AuditTopic::Orders,
         level: AUDIT_LEVEL,
-        additions: &[("shipping_address/company", TERMS_LEVEL), ("billing_address/company", TERMS_LEVEL)],
+        additions: &[
+            ("payment_kept", TERMS_LEVEL),
+            ("shipping_address/company", TERMS_LEVEL),
+            ("billing_address/company", TERMS_LEVEL),
+        ],
         personal_data: Some(&PersonalData {
             owners: "customer_id",
             email: Some("email"),

@@ -72,6 +72,15 @@ pub struct ImportReading {
     /// The meaning of the compare-at prices.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub compare_at: Option<CompareAtKind>,
+    /// The currencies of markets, such as `sweden=SEK`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub markets: Option<String>,
+    /// Whether it adds the own fields and the tax-free class that the shop lacks. Absent if false.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub adds_settings: bool,
+    /// Whether it writes the costs of SKUs. Absent if false.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub adds_costs: bool,
 }
 
 /// How the columns of a plain table are read. The next import of such a table finds it by `header`.
@@ -241,6 +250,9 @@ impl DocumentBody for Import {
             ("kind=ORDERS", AUDIT_LEVEL),
             ("kind=TRACKING", AUDIT_LEVEL),
             ("answers/compare_at", TERMS_LEVEL),
+            ("answers/markets", TERMS_LEVEL),
+            ("answers/adds_settings", TERMS_LEVEL),
+            ("answers/adds_costs", TERMS_LEVEL),
         ],
         personal_data: None,
     };
@@ -304,6 +316,9 @@ mod tests {
                 dates: None,
                 time_zone: None,
                 compare_at: None,
+                markets: None,
+                adds_settings: false,
+                adds_costs: false,
             },
             table: None,
             update_prices: false,

@@ -54,6 +54,8 @@ pub const ATTRIBUTES_MAX: usize = 50;
 pub const DESCRIPTION_CHARS_MAX: usize = 10_000;
 /// Maximum number of characters in the safety warnings of a product.
 pub const WARNINGS_CHARS_MAX: usize = 4_000;
+/// Maximum number of characters in the description for search engines.
+pub const SEO_DESCRIPTION_CHARS_MAX: usize = 500;
 
 /// Maximum size of the content as JSON, in bytes, without [`Product::paused_variants`].
 pub const PRODUCT_BYTES_MAX: usize = 254 * 1024;
@@ -255,6 +257,12 @@ pub struct Product {
     /// Warnings and safety information, as plain text.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub safety_warnings: Option<String>,
+    /// The title of its page in search results. Default: `title`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seo_title: Option<String>,
+    /// The text below that title. Default: the beginning of `description`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seo_description: Option<String>,
     /// The values of own fields, by their keys.
     #[serde(default, skip_serializing_if = "FieldValues::is_empty")]
     pub fields: FieldValues,
@@ -294,6 +302,8 @@ impl Product {
         self.hidden = false;
         self.manufacturer_id = None;
         self.safety_warnings = None;
+        self.seo_title = None;
+        self.seo_description = None;
         for variant in &mut self.variants {
             variant.picture = None;
         }
@@ -353,6 +363,8 @@ impl DocumentBody for Product {
             ("withdrawal_exception", TERMS_LEVEL),
             ("manufacturer_id", TERMS_LEVEL),
             ("safety_warnings", TERMS_LEVEL),
+            ("seo_title", TERMS_LEVEL),
+            ("seo_description", TERMS_LEVEL),
             ("variants/compare_at_minor", TERMS_LEVEL),
             ("variants/compare_at_kind", TERMS_LEVEL),
             ("variants/gift_card", TERMS_LEVEL),

@@ -73,6 +73,10 @@ pub struct ProductFields {
     pub manufacturer_id: Option<Option<DocumentId<Manufacturer>>>,
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     pub safety_warnings: Option<Option<String>>,
+    #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
+    pub seo_title: Option<Option<String>>,
+    #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
+    pub seo_description: Option<Option<String>>,
     #[serde(default, skip_serializing_if = "GivenValues::is_empty")]
     pub fields: GivenValues,
     /// Empty, or one entry for each variant. Used from feature level 8.
@@ -289,6 +293,8 @@ impl ProductFields {
         set(&mut product.withdrawal_exception, self.withdrawal_exception);
         set(&mut product.manufacturer_id, self.manufacturer_id);
         set(&mut product.safety_warnings, self.safety_warnings);
+        set(&mut product.seo_title, self.seo_title);
+        set(&mut product.seo_description, self.seo_description);
         product.fields = self.fields.applied_to(product.fields);
         if let Some(external_id) = self.external_id {
             product.external_id = Some(external_id).filter(|id| !id.is_empty());

@@ -109,9 +109,11 @@ impl Translation {
     pub fn apply(&self, product: &mut Product) -> bool {
         if let Some(name) = &self.name {
             product.title.clone_from(name);
+            product.seo_title = None;
         }
         if let Some(description) = &self.description {
             product.description.clone_from(description);
+            product.seo_description = None;
             product.description_format = DescriptionFormat::Markdown;
         }
         if let (Some(own), Some(translated)) = (&mut product.safety_warnings, &self.safety_warnings) {

@@ -18,12 +18,13 @@ use crate::{
 /// Maximum number of fields of one [`FieldOwner`] that are not archived.
 pub const FIELDS_MAX: usize = 50;
 /// Maximum number of all fields, with the archived ones. Every node keeps them in memory.
-const DEFINITIONS_MAX: usize = 600;
+pub const DEFINITIONS_MAX: usize = 600;
 const KEY_CHARS_MAX: usize = 40;
 const CHOICES_MAX: usize = 100;
 /// Maximum distance of the limit of a date from today.
 const DAYS_MAX: i64 = 50_000;
-const TEXT_CHARS_MAX: i64 = 2_000;
+/// Maximum number of characters that a field can allow in a text.
+pub const FIELD_CHARS_MAX: i64 = 2_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
@@ -223,7 +224,7 @@ impl OwnField {
 
         if let Some((min, max)) = limits {
             let allowed = match self.kind {
-                FieldType::Text => 1..=TEXT_CHARS_MAX,
+                FieldType::Text => 1..=FIELD_CHARS_MAX,
                 FieldType::Date => -DAYS_MAX..=DAYS_MAX,
                 _ => -INTEGER_MAX..=INTEGER_MAX,
             };

@@ -44,6 +44,7 @@ pub enum SkuCommand {
     /// have the reserved or expected units that it moves: the SKU knows only their sums.
     Move(SkuEvent),
     Count(Box<StockCount>),
+    Recode(String),
 }
 
 impl From<StockMovement> for SkuCommand {

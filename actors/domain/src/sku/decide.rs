@@ -27,6 +27,11 @@ pub(super) fn decide(sku: &Sku, command: &SkuCommand) -> SkuDecision {
             event.movement().iter().map(|movement| check_movement(sku, movement).map(|()| event.clone())).collect()
         }
         SkuCommand::Count(request) => count(sku, request),
+        SkuCommand::Recode(code) if *code == sku.terms.code => Ok(Vec::new()),
+        SkuCommand::Recode(code) => {
+            let terms = SkuTerms { code: code.clone(), ..SkuTerms::clone(&sku.terms) };
+            Ok(vec![SkuEvent::Changed { terms: Arc::new(terms) }])
+        }
         SkuCommand::Change { expected_version, price, name, sellable }
         | SkuCommand::Revise { expected_version, price, name, sellable } => {
             if *expected_version != sku.version {

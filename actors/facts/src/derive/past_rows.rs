@@ -66,7 +66,7 @@ pub(super) fn sales(order: &PastOrder, skus: &[Option<SkuId>], base: &FactRow) -
     let tax = amount(order.tax_minor).min(total);
     let shipping = amount(order.shipping_minor).min(total - tax);
     let parts = [total - tax - shipping, tax, shipping];
-    let is_undone = order.cancelled || order.payment_status == PastPaymentStatus::Refunded;
+    let is_undone = order.cancelled && !order.payment_kept || order.payment_status == PastPaymentStatus::Refunded;
     let refunded = if is_undone && order.refunded_minor == 0 { total } else { amount(order.refunded_minor).min(total) };
     let returns_units = refunded == total && (is_undone || total > 0);
 

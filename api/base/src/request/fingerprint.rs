@@ -96,6 +96,7 @@ enum Request<'a> {
     AgentStock(&'a AgentStockRequest),
     Billed { command: Box<Self>, details: &'a BillingDetails },
     Extended { command: Box<Self>, extras: &'a [Arc<PurchaseExtras>] },
+    RecodeSku(SkuId, &'a str),
 }
 
 /// Contents are JSON text, as the API has written it.
@@ -198,6 +199,7 @@ impl<'a> From<&'a Command> for Request<'a> {
             Command::Extended { command, extras } => {
                 Self::Extended { command: Box::new(Self::from(&**command)), extras }
             }
+            Command::RecodeSku { sku, code } => Self::RecodeSku(*sku, code),
             Command::Team(request) => Self::Team(request),
             Command::Refund(request) => Self::Refund(request),
             Command::Reconciliation(request) => Self::Reconciliation(request),

@@ -54,19 +54,26 @@ fn known_variables(reader: &RuleReader<'_>, status: RuleStatus) -> ApiResult<Vec
 /// # Errors
 /// 500 when rows cannot be read. Mistakes are reported to `reader`.
 pub fn check_field(reader: &mut RuleReader<'_>, field: &OwnField) -> ApiResult<()> {
-    let place = if field.on == FieldOwner::Order { ConditionPlace::OrderField } else { ConditionPlace::LineField };
     let status = if field.archived { RuleStatus::Paused } else { RuleStatus::Active };
-    check_condition(reader, "/condition", field.condition.as_deref(), place, status)?;
+    let variables = known_variables(reader, status)?;
+    check_expressions(reader.check, reader.root, field, variables);
+    Ok(())
+}
 
-    let mut variables = known_variables(reader, status)?;
+/// Checks the expressions of the field at `root`, which may use `variables`.
+pub fn check_expressions(check: &mut Check, root: &str, field: &OwnField, mut variables: Vec<ConditionVariable>) {
+    if let Some(source) = &field.condition {
+        let place = if field.on == FieldOwner::Order { ConditionPlace::OrderField } else { ConditionPlace::LineField };
+        read_expression(check, &format!("{root}/condition"), source, place, &variables);
+    }
+
     variables.extend(ConditionVariable::own_value(field));
     for (currency, source) in &field.surcharge {
-        let at = format!("{}/surcharge{}", reader.root, pointer_step(currency));
-        read_expression(reader.check, &at, source, ConditionPlace::Surcharge, &variables);
+        let at = format!("{root}/surcharge{}", pointer_step(currency));
+        read_expression(check, &at, source, ConditionPlace::Surcharge, &variables);
 
         if source.trim().parse::<i64>().is_ok_and(|minor| !(0..=AMOUNT_MINOR_MAX).contains(&minor)) {
-            reader.check.wrong(at.as_str(), "INVALID", format_args!("must be from 0 to {AMOUNT_MINOR_MAX}"));
+            check.wrong(at.as_str(), "INVALID", format_args!("must be from 0 to {AMOUNT_MINOR_MAX}"));
         }
     }
-    Ok(())
 }

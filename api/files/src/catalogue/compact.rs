@@ -99,6 +99,8 @@ impl FieldTape<'_> {
         self.optional(&mut variant.on_hand, 0, Self::number);
         self.optional(&mut variant.weight_g, 0, Self::number);
         self.optional(&mut variant.compare_at, NO_PRICE, Self::price);
+        self.optional(&mut variant.cost, NO_PRICE, Self::price);
+        self.flag(&mut variant.is_gift_card);
         self.optional(&mut variant.sale, SalePrice { price: NO_PRICE, from: None, until: None }, |tape, sale| {
             tape.price(&mut sale.price);
             tape.each([&mut sale.from, &mut sale.until], Self::optional_text);
@@ -211,6 +213,8 @@ mod tests {
             barcode: Some(String::new()),
             weight_g: Some(u64::MAX),
             compare_at: Some(price(-1)),
+            cost: Some(PriceTag(Money::new(510, Currency::CNY))),
+            is_gift_card: true,
             compare_at_kind: Some("PRIOR".into()),
             content: Some("250 g".into()),
             content_base: Some("100 g".into()),

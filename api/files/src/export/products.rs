@@ -7,7 +7,8 @@ use std::{
 
 use agora_domain::{
     Currency,
-    catalogue::{CategoryStatus, ContentMeasure, Manufacturer, Product},
+    catalogue::{CategoryStatus, ContentMeasure, Manufacturer, Product, Translation},
+    fields::OwnField,
     markdown::to_exported_html,
 };
 use agora_tables::{TableColumn, TableFormat, TableWriter};
@@ -15,7 +16,9 @@ use serde_json::{Value, json};
 
 use self::CellSource::{CategoryRow, EachRow, FirstRow, OptionName, OptionValue, PlainField, Policy, Safety, Variant};
 use crate::{
-    catalogue::{ImportedCategory, ImportedPolicy, ImportedProduct, ImportedSafety, ImportedVariant, Visibility},
+    catalogue::{
+        ImportedCategory, ImportedPolicy, ImportedProduct, ImportedSafety, ImportedVariant, UNTAXED_CLASS, Visibility,
+    },
     escape::{category_levels, join_list, join_pair},
     html::{html_of, plain_text},
 };
@@ -108,6 +111,12 @@ const COLUMNS: &[(TableColumn, CellSource)] = &[
     (TableColumn::text("Responsible person"), PlainField("/responsible_person/name")),
     (TableColumn::text("Responsible person address"), PlainField("/responsible_person/postal_address")),
     (TableColumn::text("Responsible person contact"), PlainField("/responsible_person/electronic_address")),
+    (TableColumn::text("SEO title"), PlainField("seo_title")),
+    (TableColumn::text("SEO description"), PlainField("seo_description")),
+    (TableColumn::code("Cost"), Variant(cost)),
+    (TableColumn::code("Gift card"), Variant(|variant| flag(variant.is_gift_card))),
+    (TableColumn::text("Category condition"), CategoryRow),
+    (TableColumn::text("Product order"), CategoryRow),
 ];
 
 const SHOPIFY_COLUMNS: &[TableColumn] = &[
@@ -143,6 +152,12 @@ const SHOPIFY_COLUMNS: &[TableColumn] = &[
     TableColumn::code("Unit price total measure unit"),
     TableColumn::number("Unit price base measure"),
     TableColumn::code("Unit price base measure unit"),
+    TableColumn::text("Image alt text"),
+    TableColumn::text("SEO title"),
+    TableColumn::text("SEO description"),
+    TableColumn::number("Cost per item"),
+    TableColumn::code("Charge tax"),
+    TableColumn::code("Gift card"),
 ];
 
 /// The names and the meaning of the columns.
@@ -234,7 +249,7 @@ impl<W: Write> ProductFile<W> {
     ///
     /// # Errors
     /// When the output cannot be written.
-    pub fn write_category(&mut self, id: &str, category: &ImportedCategory) -> io::Result<()> {
+    pub fn write_category(&mut self, category: &ImportedCategory) -> io::Result<()> {
         if self.layout != ProductLayout::Agora {
             return Ok(());
         }
@@ -246,12 +261,45 @@ impl<W: Write> ProductFile<W> {
             join_pair(&change.at.to_string(), status)
         });
         let mut cells = vec![Cell::default(); COLUMNS.len()];
-        cells[position("Product id")] = id.into();
+        cells[position("Product id")] = Cell::from(&category.external_id);
         cells[position("Categories")] = join([&category.path]);
         cells[position("Hidden")] = flag(category.is_hidden);
         cells[position("Category schedule")] = join(schedule);
         cells[position("Row type")] = "category".into();
+        cells[position("Description")] = Cell::from(&category.description);
+        cells[position("Category condition")] = optional(category.condition.as_deref());
+        cells[position("Product order")] = join(&category.product_order);
+        if let Some((address, text)) = &category.picture {
+            cells[position("Pictures")] = address.into();
+            cells[position("Picture descriptions")] = text.into();
+        }
         cells.extend(self.keys.iter().map(|key| optional(category.field_cells.get(key).map(String::as_str))));
+        self.table.row(&cells)
+    }
+
+    /// Writes a row of Agora's file with the definition of an own field.
+    ///
+    /// # Errors
+    /// When the output cannot be written.
+    pub fn write_field(&mut self, field: &OwnField) -> io::Result<()> {
+        self.write_json("field", ("Title", &field.label), &json!(field))
+    }
+
+    /// Writes a row of Agora's file for the product with the slug `name`, or the category with that path.
+    ///
+    /// # Errors
+    /// When the output cannot be written.
+    pub fn write_translation(&mut self, name: &str, texts: &Translation) -> io::Result<()> {
+        let path = join_list([name]);
+        let named = if texts.category().is_some() { ("Categories", path.as_str()) } else { ("Slug", name) };
+        self.write_json("translation", named, &json!(texts))
+    }
+
+    fn write_json(&mut self, kind: &str, (column, name): (&str, &str), content: &Value) -> io::Result<()> {
+        let mut cells = vec![Cell::default(); COLUMNS.len() + self.keys.len()];
+        cells[position(column)] = name.into();
+        cells[position("Description")] = content.to_string().into();
+        cells[position("Row type")] = kind.into();
         self.table.row(&cells)
     }
 
@@ -282,6 +330,14 @@ fn measures(variant: &ImportedVariant) -> [&str; 4] {
     let [content, base] = [&variant.content, &variant.content_base]
         .map(|text| text.as_deref().and_then(|text| text.split_once(' ')).unwrap_or_default());
     [content.0, content.1, base.0, base.1]
+}
+
+/// A cost names its currency if that is not the one of the price.
+fn cost(variant: &ImportedVariant) -> Cell<'_> {
+    match variant.cost {
+        Some(cost) if cost.0.currency != variant.price.0.currency => cost.0.to_string().into(),
+        cost => number(cost.map(|cost| cost.0.major())),
+    }
 }
 
 fn attributes(product: &ImportedProduct) -> Cell<'_> {
@@ -411,5 +467,16 @@ fn shopify_cells<'a>(
         let (quantity, unit) = text.split_once(' ').unwrap_or_default();
         cells.extend([quantity, unit].map(|part| Cell::from(part.to_owned())));
     }
+
+    let cost =
+        variant.and_then(|variant| variant.cost).filter(|cost| currency.is_none_or(|own| own == cost.0.currency));
+    cells.extend([
+        optional(picture.and_then(|url| product.picture_texts.get(url)).map(String::as_str)),
+        optional(is_first.then(|| product.plain_field("seo_title"))),
+        optional(is_first.then(|| product.plain_field("seo_description"))),
+        number(cost.map(|cost| cost.0.major())),
+        variant.map(|_| flag(product.tax_class.as_deref() != Some(UNTAXED_CLASS))).unwrap_or_default(),
+        variant.filter(|_| is_first).map(|variant| flag(variant.is_gift_card)).unwrap_or_default(),
+    ]);
     cells
 }

@@ -1,4 +1,4 @@
-//! Customers, one in each row. Magento adds a row for each further address.
+//! Customers, one in each row. A further row of a customer can have a further address.
 
 use std::collections::{HashMap, HashSet};
 
@@ -9,7 +9,7 @@ use crate::{
     contacts::{FieldColumns, FieldRow},
     fields::{AddressPart, ColumnField},
     problem::ProblemCode,
-    records::ImportedCustomer,
+    records::{ImportedAddress, ImportedCustomer},
     shelf::{Shelf, Skipped, split_list},
     table::{CellPlace, Cells},
 };
@@ -22,6 +22,13 @@ const CONSENT: [(&str, bool); 19] = [
     ("iscritto", true), ("希望する", true), ("受け取る", true), ("non iscritto", false), ("希望しない", false), ("受け取らない", false),
 ];
 
+/// Whether an account with this status is active.
+#[rustfmt::skip]
+const STATUSES: [(&str, bool); 14] = [
+    ("active", true), ("enabled", true), ("aktiv", true), ("正常", true), ("启用", true), ("disabled", false), ("inactive", false),
+    ("blocked", false), ("banned", false), ("gesperrt", false), ("inaktiv", false), ("禁用", false), ("停用", false), ("冻结", false),
+];
+
 pub struct Customers {
     properties: Properties,
     fields: FieldColumns,
@@ -32,8 +39,8 @@ pub struct Customers {
     by_contact: HashMap<String, usize>,
     /// Row of each id.
     ids: HashMap<String, u64>,
-    /// Whether the last row with a customer was imported.
-    is_last_read: bool,
+    /// Position of the customer in the last row that had one, if it was imported.
+    last: Option<usize>,
 }
 
 impl Customers {
@@ -45,7 +52,7 @@ impl Customers {
             guests: HashSet::new(),
             by_contact: HashMap::new(),
             ids: HashMap::new(),
-            is_last_read: false,
+            last: None,
         }
     }
 
@@ -57,10 +64,9 @@ impl Customers {
             && cells.are_empty(&person.map(|field| self.fields.find(field)))
     }
 
-    fn read_address(&self, cells: &Cells<'_>, shelf: &mut Shelf) {
-        let address = FieldRow { cells: *cells, fields: &self.fields, shelf }.person().shipping;
+    fn add_address(&self, at: Option<usize>, address: Option<ImportedAddress>, cells: &Cells<'_>, shelf: &mut Shelf) {
         let place = cells.place(self.fields.find(ColumnField::Shipping(AddressPart::Line1)));
-        let customer = shelf.catalogue.customers.last_mut().filter(|_| self.is_last_read);
+        let customer = at.and_then(|at| shelf.catalogue.customers.get_mut(at));
         let Some((customer, address)) = customer.zip(address) else {
             let message = "the row has no address, or its customer is not imported";
             return shelf.problems.skip(&place, ProblemCode::OrphanRow, message);
@@ -73,7 +79,8 @@ impl Customers {
         customer.addresses.insert(if is_default { 0 } else { customer.addresses.len() }, address);
     }
 
-    fn read_customer(&mut self, cells: &Cells<'_>, shelf: &mut Shelf) -> Result<(), Skipped> {
+    /// Returns the position of the row's customer.
+    fn read_customer(&mut self, cells: &Cells<'_>, shelf: &mut Shelf) -> Result<usize, Skipped> {
         let mut row = FieldRow { cells: *cells, fields: &self.fields, shelf };
         let message = "the e-mail address cannot exist: check its dots and its ending, as in ada@example.com";
         let email = row.email().map_err(|Skipped| row.skip(ColumnField::Email, ProblemCode::InvalidEmail, message))?;
@@ -104,11 +111,23 @@ impl Customers {
                     (*kept, is_refused) = (other, true);
                 }
             }
+            let is_same_person = self.own.is_none() && (person.name.is_empty() || person.name == first.name);
+            let is_new = |address: &ImportedAddress| {
+                is_same_person && !address.line1.is_empty() && !first.addresses.contains(address)
+            };
+            let further = person.shipping.into_iter().chain(person.billing).find(is_new);
+
+            let field = if email.is_some() { ColumnField::Email } else { ColumnField::Phone };
             if is_refused {
                 message.push_str(", but with this row's refusal of marketing");
+                row.change(field, ProblemCode::DuplicateCustomer, message);
+            } else if further.is_none() {
+                return Err(row.skip(field, ProblemCode::DuplicateCustomer, message));
             }
-            let field = if email.is_some() { ColumnField::Email } else { ColumnField::Phone };
-            return Err(row.skip(field, ProblemCode::DuplicateCustomer, message));
+            if further.is_some() {
+                self.add_address(Some(at), further, cells, shelf);
+            }
+            return Ok(at);
         }
         // WooCommerce gives every guest the id 0.
         let external_id = row.code(ColumnField::Id).filter(|id| id != "0").unwrap_or_else(|| contact.clone());
@@ -139,6 +158,7 @@ impl Customers {
             addresses,
             ..ImportedCustomer::default()
         };
+        self.read_standing(&mut customer, cells, shelf);
         if let Some(own) = &self.own {
             own.complete(&mut customer, cells, shelf);
         }
@@ -151,7 +171,23 @@ impl Customers {
             self.guests.extend(is_guest.then_some(at));
             shelf.catalogue.customers.push(customer);
         }
-        Ok(())
+        Ok(earlier.unwrap_or(shelf.catalogue.customers.len() - 1))
+    }
+
+    /// Reads the level, the status and the exemption from tax.
+    fn read_standing(&self, customer: &mut ImportedCustomer, cells: &Cells<'_>, shelf: &mut Shelf) {
+        let fields = [ColumnField::Level, ColumnField::Status, ColumnField::Blocked, ColumnField::TaxExempt];
+        let [level, status, blocked, exempt] = fields.map(|field| self.fields.find(field));
+        customer.level = level.map(|_| shelf.text(cells, level)).filter(|name| self.own.is_some() || !name.is_empty());
+        customer.is_disabled =
+            shelf.flag_or(cells, status, &STATUSES) == Some(false) || shelf.flag(cells, blocked) == Some(true);
+
+        customer.is_tax_exempt = shelf.flag(cells, exempt) == Some(true);
+        if customer.is_tax_exempt {
+            let message =
+                "a new customer pays no tax in the countries of the addresses, else yours: add the certificate";
+            shelf.problems.keep(&cells.place(exempt), ProblemCode::TaxExempt, message);
+        }
     }
 }
 
@@ -181,14 +217,15 @@ impl RowReader for Customers {
             own.count_wallets(cells);
         }
         if self.is_further_address(cells) {
-            self.read_address(cells, shelf);
+            let address = FieldRow { cells: *cells, fields: &self.fields, shelf }.person().shipping;
+            self.add_address(self.last, address, cells, shelf);
         } else {
-            self.is_last_read = self.read_customer(cells, shelf).is_ok();
+            self.last = self.read_customer(cells, shelf).ok();
         }
     }
 
     fn note_rejected(&mut self, _: &Cells<'_>) {
-        self.is_last_read = false;
+        self.last = None;
     }
 
     fn finish(&mut self, shelf: &mut Shelf) {

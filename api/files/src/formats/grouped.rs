@@ -70,6 +70,7 @@ struct Grouped {
     policy: Option<ColumnIndex>,
     picture: Option<ColumnIndex>,
     variant_picture: Option<ColumnIndex>,
+    picture_text: Option<ColumnIndex>,
     counts_stock: Option<ColumnIndex>,
     needs_shipping: Option<ColumnIndex>,
     sellable: Option<ColumnIndex>,
@@ -91,6 +92,8 @@ struct Group {
     has_head: bool,
     /// Whether a row had a variant, which may have been invalid.
     has_variants: bool,
+    /// Its rows that have no valid variant.
+    other_rows: Vec<u64>,
 }
 
 impl Grouped {
@@ -111,7 +114,7 @@ impl Grouped {
             attributes: Vec::new(),
             published: columns.take(&["published", "published on online store"]),
             status: columns.take(&["status"]),
-            gift_card: columns.peek(&["gift card"]),
+            gift_card: columns.take(&["gift card"]),
             option_names: option(columns, "name"),
             option_values: option(columns, "value"),
             sku: columns.take(&["variant sku", "sku"]),
@@ -129,6 +132,7 @@ impl Grouped {
             policy: columns.take(&["variant inventory policy", "continue selling when out of stock", "can backorder"]),
             picture: columns.take(&["image src", "product image url", "pictures"]),
             variant_picture: columns.take(&["variant image", "variant image url", "variant picture"]),
+            picture_text: columns.take(&["image alt text"]),
             counts_stock: columns.take(&["counts stock"]),
             needs_shipping: columns.take(&["variant requires shipping", "requires shipping", "needs shipping"]),
             sellable: columns.take(&["sellable"]),
@@ -156,7 +160,12 @@ impl Grouped {
             if let Some(previous) = self.products.last_mut() {
                 previous.product.pack();
             }
-            self.products.push(Group { product: CompactProduct::new(product), has_head: false, has_variants: false });
+            self.products.push(Group {
+                product: CompactProduct::new(product),
+                has_head: false,
+                has_variants: false,
+                other_rows: Vec::new(),
+            });
             self.products.len() - 1
         });
         let group = &mut self.products[at];
@@ -178,6 +187,8 @@ impl Grouped {
         group.has_head = true;
         let product = group.product.open();
         product.title = title;
+        product.row = cells.record.row;
+        product.line = cells.record.line;
         product.slug = match cells.text(self.slug) {
             "" if self.is_own => None,
             "" => Some(product.external_id.clone()),
@@ -196,18 +207,19 @@ impl Grouped {
         // An active product that is not in the online store is sold through other channels.
         let is_elsewhere = product.status == Visibility::Active && is_published == Some(false);
         product.hidden = shelf.flag(cells, self.hidden).unwrap_or(is_unlisted || is_elsewhere);
-        if product.status == Visibility::Active && shelf.flag(cells, self.gift_card) == Some(true) {
-            product.status = Visibility::Draft;
-            let message = "buyers of a gift card would get no code: the product becomes a draft";
-            shelf.problems.change(&cells.place(self.gift_card), ProblemCode::GiftCard, message);
-        }
+
         if self.tax_class.is_some() {
             product.tax_class = shelf.tax_class(cells, self.tax_class);
         }
         for (column, name) in &self.attributes {
             let value = shelf.text(cells, Some(*column));
             if !value.is_empty() {
-                product.attributes.insert(shelf.copies.of(name), value);
+                // Metafields of two namespaces can have one name.
+                let known = product.attributes.entry(shelf.copies.of(name)).or_default();
+                if *known != value {
+                    known.push_str(if known.is_empty() { "" } else { "; " });
+                    known.push_str(&value);
+                }
             }
         }
         let pairs = list(cells, self.attribute_list);
@@ -246,6 +258,7 @@ impl Grouped {
             needs_shipping: shelf.flag(cells, self.needs_shipping).unwrap_or(true),
             sellable: shelf.flag(cells, self.sellable).unwrap_or(true),
             picture: filled(cells, self.variant_picture),
+            is_gift_card: shelf.flag(cells, self.gift_card).unwrap_or(false),
             barcode: shelf.barcode(cells, self.barcode),
             weight_g: shelf.weight_g(cells, self.weight, WeightUnit::GRAM),
             compare_at,
@@ -261,7 +274,7 @@ impl Grouped {
         }
         self.own.read_variant(&mut variant, cells, shelf);
         for (column, market) in &self.market_prices {
-            if let Ok(Some(price)) = shelf.price(cells, Some(*column)) {
+            if let Some(price) = shelf.market_price(&cells.place(Some(*column)), market)? {
                 let own = ImportedPrice::of_sku((variant.row, variant.line), &variant.sku_code, price);
                 shelf.add_price(own.only_for(market));
             }
@@ -295,10 +308,16 @@ impl RowReader for Grouped {
 
     fn read(&mut self, cells: &Cells<'_>, shelf: &mut Shelf) {
         shelf.has_exact_codes = self.is_own;
+        shelf.may_share_codes = !self.is_own;
+        if self.own.read_field(cells, self.description, shelf)
+            || self.own.read_translation(cells, [self.slug, self.categories, self.description], shelf)
+        {
+            return;
+        }
         if self.own.is_category(cells) {
             let is_hidden = shelf.flag(cells, self.hidden).unwrap_or(false);
             for path in list(cells, self.categories) {
-                self.own.read_category(path, is_hidden, cells, shelf);
+                self.own.read_category(path, [self.handle, self.description, self.picture], is_hidden, cells, shelf);
             }
             return;
         }
@@ -309,6 +328,15 @@ impl RowReader for Grouped {
             return;
         }
         let Some(at) = self.group(&handle, cells, shelf) else { return };
+        let is_variant = !cells.are_empty(&[self.sku, self.price, self.option_values[0]]);
+        self.products[at].has_variants |= is_variant;
+        let has_failed = is_variant && self.read_variant(at, cells, shelf).is_err();
+        self.products[at].other_rows.extend((has_failed || !is_variant).then_some(cells.record.row));
+        if has_failed {
+            return;
+        }
+
+        let text = shelf.text(cells, self.picture_text);
         let pictures = match self.is_own {
             true => list(cells, self.picture),
             false => vec![cells.text(self.picture).to_owned()],
@@ -316,26 +344,33 @@ impl RowReader for Grouped {
         let product = self.products[at].product.open();
         for picture in pictures {
             if !picture.is_empty() && !product.pictures.contains(&picture) {
+                product.picture_texts.extend((!text.is_empty()).then(|| (picture.clone(), text.clone())));
                 product.pictures.push(picture);
             }
-        }
-        let is_variant = !cells.are_empty(&[self.sku, self.price, self.option_values[0]]);
-        if is_variant {
-            self.products[at].has_variants = true;
-            // A problem is recorded already, and the other variants are read all the same.
-            let _ = self.read_variant(at, cells, shelf);
         }
     }
 
     fn finish(&mut self, shelf: &mut Shelf) {
         self.by_handle = HashMap::new();
         shelf.catalogue.products.reserve_exact(self.products.len());
-        for Group { product, has_head, has_variants } in std::mem::take(&mut self.products) {
+        for Group { product, has_head, has_variants, other_rows } in std::mem::take(&mut self.products) {
             let mut product = product.unpack();
+            if other_rows.iter().any(|row| shelf.problems.failed_rows.contains(row)) {
+                shelf.problems.related_rows.extend(other_rows.into_iter().chain([product.row]));
+            }
             if !has_head {
                 let place = CellPlace { row: product.row, line: product.line, column: "Title", value: "" };
                 let message = format!("no row of {} has a title: its first row is missing", product.external_id);
                 shelf.problems.skip(&place, ProblemCode::OrphanRow, message);
+                continue;
+            }
+            if shelf.problems.failed_rows.contains(&product.row) {
+                for variant in product.variants.iter().filter(|variant| variant.row != product.row) {
+                    let place =
+                        CellPlace { row: variant.row, line: variant.line, column: "SKU", value: &variant.sku_code };
+                    let message = format!("row {} has the fields of its product, and a problem", product.row);
+                    shelf.problems.skip(&place, ProblemCode::OrphanRow, message);
+                }
                 continue;
             }
             if self.is_own && !has_variants && !product.is_bare_sku {
@@ -346,11 +381,26 @@ impl RowReader for Grouped {
             complete_options(&mut product, shelf);
             shelf.add(product);
         }
+        if self.tracker.is_some() && !self.is_own {
+            report_missing_stock(shelf);
+        }
         let has_attributes = !self.attributes.is_empty() || self.attribute_list.is_some();
         if !self.is_own && has_attributes {
             sort_into_types(shelf);
         }
     }
+}
+
+/// A shop with several locations has its quantities only in the export of its inventory.
+fn report_missing_stock(shelf: &mut Shelf) {
+    let mut found = shelf.catalogue.variants().filter(|variant| variant.is_tracked && variant.on_hand.is_none());
+    let Some(first) = found.next() else { return };
+    let place = CellPlace { row: first.row, line: first.line, column: "Variant Inventory Qty", value: "" };
+    let message = format!(
+        "the file lacks the quantities of tracked variants ({}): they are sold out until you import Shopify's inventory file",
+        found.count() + 1
+    );
+    shelf.problems.keep(&place, ProblemCode::MissingStock, message);
 }
 
 /// Returns a quantity with its unit, such as `250 g`. An invalid one is reported and dropped.

@@ -14,7 +14,7 @@ use crate::{
     catalogue::ImportedStock,
     copies::ENTRY_BYTES,
     problem::ProblemCode,
-    shelf::{Shelf, generated_code},
+    shelf::{Shelf, generated_code, with_ending},
     table::{Cells, ColumnIndex, Columns, is_total},
 };
 
@@ -72,10 +72,14 @@ impl Inventory {
         let options = &values[..count];
         let given = shelf.code(cells, self.sku);
         let is_code_generated = given.is_empty();
+        let handle = cells.text(self.handle);
+        let sku_code = if is_code_generated { generated_code(handle, options) } else { given };
+        shelf.catalogue.codes_with_ending.insert(cells.record.row, with_ending(&sku_code, handle, options));
+
         ImportedStock {
             row: cells.record.row,
             line: cells.record.line,
-            sku_code: if is_code_generated { generated_code(cells.text(self.handle), options) } else { given },
+            sku_code,
             is_code_generated,
             handle: None,
             options: Arc::new(by_name(&names[..count], options)),

@@ -14,6 +14,7 @@ use crate::{
         Visibility, yes_or_no,
     },
     escape::shorten,
+    needed_fields::BuyerInput,
     problem::{ProblemCode, VALUE_CHARS_SHOWN},
     shelf::{Shelf, Skipped, split_list},
     table::{CellPlace, Cells, ColumnIndex, Columns},
@@ -73,6 +74,7 @@ pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {
         tier: [columns.take(&["tier_price_customer_group"]), columns.take(&["tier_price_qty"])],
         tier_type: columns.take(&["tier_price_value_type"]),
         packed_tiers: columns.peek(&["tier_prices"]),
+        inputs: columns.take(&["custom_options"]),
         base_prices: HashMap::new(),
         products: Vec::new(),
         parents: HashMap::new(),
@@ -110,6 +112,7 @@ struct Magento {
     tier: [Option<ColumnIndex>; 2],
     tier_type: Option<ColumnIndex>,
     packed_tiers: Option<ColumnIndex>,
+    inputs: Option<ColumnIndex>,
     /// Price and special price of each SKU outside the store views.
     base_prices: HashMap<String, [Option<PriceTag>; 2]>,
     products: Vec<ImportedProduct>,
@@ -137,6 +140,32 @@ fn pairs(text: &str) -> Vec<(String, String)> {
         *value = text.strip_prefix('"').and_then(|text| text.strip_suffix('"')).unwrap_or(text).to_owned();
     }
     pairs
+}
+
+/// Reads custom options such as `name=Note,type=field,required=1`. Each choice of a list is an entry of its own.
+fn read_inputs(product: &mut ImportedProduct, place: &CellPlace<'_>, shelf: &mut Shelf) {
+    let entries: Vec<HashMap<String, String>> =
+        place.value.split_terminator('|').map(|entry| pairs(entry).into_iter().collect()).collect();
+    for option in entries.chunk_by(|one, next| one.get("name") == next.get("name")) {
+        let text = |name: &str| option[0].get(name).map_or("", String::as_str);
+        let all = |name: &'static str| option.iter().filter_map(move |entry| entry.get(name));
+        let place = CellPlace { value: text("name"), ..*place };
+        let is_required = text("required").starts_with('1');
+        let is_choice = matches!(text("type"), "drop_down" | "radio");
+        let has_price = all("price").any(|price| price.contains(|digit: char| ('1'..='9').contains(&digit)));
+        if has_price || !is_choice && !matches!(text("type"), "field" | "area") {
+            shelf.leave_out_input(product, is_required, &place);
+            continue;
+        }
+
+        let input = BuyerInput {
+            label: text("name").to_owned(),
+            is_required,
+            chars_max: text("max_characters").parse().ok(),
+            choices: all("option_title").filter(|_| is_choice).cloned().collect(),
+        };
+        shelf.add_input(product, input, &place);
+    }
 }
 
 /// Returns whether a tier price is for all customers.
@@ -196,6 +225,7 @@ impl Magento {
             ..ImportedProduct::default()
         };
         product.pictures.dedup();
+        read_inputs(&mut product, &cells.place(self.inputs), shelf);
         let weight = cells.text(self.weight);
         if !weight.is_empty() {
             // The file does not say whether it is in kilograms or in pounds.
@@ -225,6 +255,7 @@ impl Magento {
                 && shelf.flag_or(cells, self.backorders, &[("2", true)]) == Some(true),
             needs_shipping: !matches!(cells.text(self.type_), "virtual" | "downloadable"),
             sellable: self.is_online(cells) && (is_in_stock || on_hand.unwrap_or(0) == 0),
+            is_gift_card: cells.text(self.type_) == "giftcard",
             sale,
             ..ImportedVariant::new((cells.record.row, cells.record.line), sku_code, price)
         };
@@ -344,6 +375,7 @@ impl RowReader for Magento {
             Content::Prices => Properties::new("magento_prices", "Magento prices", ImportKind::Prices),
         };
         properties.prices = self.price.into_iter().collect();
+        properties.dates = self.special_dates.into_iter().flatten().collect();
         properties
     }
 
@@ -395,7 +427,7 @@ impl RowReader for Magento {
                 let place =
                     CellPlace { row: product.row, line: product.line, column: "configurable_variations", value: &sku };
                 let message = "the variant has no valid row of its own";
-                shelf.problems.skip(&place, ProblemCode::UnknownSku, message);
+                shelf.problems.change(&place, ProblemCode::UnknownSku, message);
             }
         }
         for mut product in products.into_iter().flatten() {

@@ -15,7 +15,7 @@ use crate::{
 };
 
 /// The fields of an entry, in the order in which the XML reader returns them.
-pub const FIELDS: [&str; 19] = [
+pub const FIELDS: [&str; 22] = [
     "id",
     "title",
     "description",
@@ -35,6 +35,9 @@ pub const FIELDS: [&str; 19] = [
     "material",
     "pattern",
     "availability",
+    "cost_of_goods_sold",
+    "unit_pricing_measure",
+    "unit_pricing_base_measure",
 ];
 
 pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {

@@ -85,6 +85,15 @@ pub fn order_status(row: &mut FieldRow<'_>, [is_paid, is_shipped, has_cancel_dat
     let status = match of_order {
         _ if is_cancelled && of_payment != Some(Status::Refunded) => Status::Cancelled,
         Some(Status::Cancelled) => Status::Cancelled,
+        _ if is_assumed
+            && !is_shipped
+            && row.fields.has(ColumnField::PaidAt)
+            && row.raw(ColumnField::PaidAt).is_empty() =>
+        {
+            let message = "the order has neither a status nor a time of payment: it counts as not paid";
+            row.change(ColumnField::PaidAt, ProblemCode::MissingValue, message);
+            Status::Created
+        }
         _ if is_assumed => Status::Completed,
         _ => of_order.max(of_payment).max(of_shipping).unwrap_or(Status::Created),
     };

@@ -310,6 +310,22 @@ fn amount(row: &mut FieldRow<'_>, field: Field, currency: Currency) -> Result<Op
     }
 }
 
+/// Returns the sum of an order's refunds, or `None` for an empty cell.
+fn refund(row: &mut FieldRow<'_>, currency: Currency) -> Result<Option<i64>, Skipped> {
+    let mut place = row.place(Field::Refunded);
+    let amounts = packed_items::parts(place.value, "amount:");
+    if amounts.is_empty() {
+        return amount(row, Field::Refunded, currency);
+    }
+
+    let mut sum: i64 = 0;
+    for text in amounts {
+        place.value = text;
+        sum = sum.saturating_add(row.shelf.price_at(&place, Some(currency))?.map_or(0, |price| price.0.minor));
+    }
+    Ok(Some(sum.min(AMOUNT_MINOR_MAX)))
+}
+
 fn other_currency(row: &mut FieldRow<'_>, field: Field, currency: Currency) -> Skipped {
     row.skip(field, ProblemCode::UnknownCurrency, format!("the other amounts of the order are in {currency}"))
 }
@@ -394,7 +410,9 @@ fn read_head(row: &mut FieldRow<'_>, number: String) -> Result<ImportedOrder, Sk
     };
     let mut price = |field| Ok(PriceTag(Money::new(amount(row, field, currency)?.unwrap_or(0), currency)));
     let (total, discount, shipping) = (price(Field::Total)?, price(Field::Discount)?, price(Field::ShippingFee)?);
-    let (tax, refunded) = (price(Field::Tax)?, price(Field::Refunded)?);
+    let tax = price(Field::Tax)?;
+    let refunded = refund(row, currency)?;
+    let coupons = packed_items::parts(row.raw(Field::Coupons), "code:");
     let email = row.email().unwrap_or_else(|Skipped| {
         row.change(Field::Email, ProblemCode::InvalidEmail, "the e-mail address cannot exist: it is left out");
         None
@@ -431,8 +449,13 @@ fn read_head(row: &mut FieldRow<'_>, number: String) -> Result<ImportedOrder, Sk
         tax,
         is_tax_included: false,
         total,
-        refunded,
-        coupons: row.list(Field::Coupons),
+        refunded: PriceTag(Money::new(refunded.unwrap_or(0), currency)),
+        is_refund_stated: refunded.is_some(),
+        coupons: if coupons.is_empty() {
+            row.list(Field::Coupons)
+        } else {
+            coupons.into_iter().map(str::to_owned).collect()
+        },
         payment_method: row.filled(Field::PaymentMethod),
         payment_reference: row.code(Field::PaymentReference),
         shipping_method: row.filled(Field::ShippingMethod),

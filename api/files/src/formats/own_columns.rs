@@ -6,18 +6,21 @@ use std::collections::HashSet;
 use agora_domain::{
     catalogue::{CategoryStatus, SCHEDULE_MAX, ScheduledStatus},
     command::NAME_CHARS_MAX,
+    fields::OwnField,
     sku::{QUANTITY_UNITS_MAX, SKU_LOCATIONS_MAX},
     stock::{BUNDLE_COMPONENTS_MAX, SAFETY_DAYS_MAX, WINDOW_DAYS_DEFAULT, WINDOW_DAYS_MIN, service_factor},
 };
 use serde_json::Number;
 
 use crate::{
-    catalogue::{ImportedCategory, ImportedPolicy, ImportedProduct, ImportedSafety, ImportedVariant},
+    catalogue::{
+        ImportedCategory, ImportedPolicy, ImportedProduct, ImportedSafety, ImportedTranslation, ImportedVariant,
+    },
     escape::{split_marked, split_pair, unescape_text},
     export::plain_columns,
     field_cells::OwnFieldColumns,
     problem::ProblemCode,
-    shelf::{Shelf, list, one_line},
+    shelf::{Shelf, filled, list, one_line},
     table::{Cells, ColumnIndex, Columns, key},
 };
 
@@ -40,6 +43,8 @@ pub struct OwnColumns {
     sku_name: Option<ColumnIndex>,
     schedule: Option<ColumnIndex>,
     row_type: Option<ColumnIndex>,
+    condition: Option<ColumnIndex>,
+    product_order: Option<ColumnIndex>,
     own_fields: OwnFieldColumns,
 }
 
@@ -72,6 +77,8 @@ impl OwnColumns {
             sku_name: columns.take(&["sku name"]),
             schedule: columns.take(&["category schedule"]),
             row_type: columns.take(&["row type"]),
+            product_order: columns.take(&["product order"]),
+            condition: columns.take(&["category condition"]),
             own_fields: OwnFieldColumns::take(columns),
         }
     }
@@ -80,7 +87,54 @@ impl OwnColumns {
         cells.text(self.row_type).eq_ignore_ascii_case("category")
     }
 
-    pub fn read_category(&self, path: String, is_hidden: bool, cells: &Cells<'_>, shelf: &mut Shelf) {
+    /// Reads a row that has the definition of an own field in `column`. Returns false for other rows.
+    pub fn read_field(&self, cells: &Cells<'_>, column: Option<ColumnIndex>, shelf: &mut Shelf) -> bool {
+        if !cells.text(self.row_type).eq_ignore_ascii_case("field") {
+            return false;
+        }
+
+        let place = cells.place(column);
+        let field = serde_json::from_str::<OwnField>(place.value);
+        if !field.is_ok_and(|field| shelf.need_field(&field, (place.row, place.line))) {
+            shelf.problems.skip(&place, ProblemCode::NotSupported, "not an own field as exported, or one too many");
+        }
+        true
+    }
+
+    /// Reads a row that has a translation. Returns false for other rows.
+    pub fn read_translation(
+        &self,
+        cells: &Cells<'_>,
+        [slug, path, texts]: [Option<ColumnIndex>; 3],
+        shelf: &mut Shelf,
+    ) -> bool {
+        if !cells.text(self.row_type).eq_ignore_ascii_case("translation") {
+            return false;
+        }
+
+        let place = cells.place(texts);
+        let slug = shelf.text(cells, slug);
+        let path = list(cells, path).concat();
+        match serde_json::from_str(place.value) {
+            Ok(texts) => shelf.catalogue.translations.push(ImportedTranslation {
+                place: (place.row, place.line),
+                slug,
+                path,
+                texts,
+            }),
+            Err(_) => shelf.problems.skip(&place, ProblemCode::NotSupported, "not a translation as exported"),
+        }
+        true
+    }
+
+    pub fn read_category(
+        &self,
+        path: String,
+        [id, description, picture]: [Option<ColumnIndex>; 3],
+        is_hidden: bool,
+        cells: &Cells<'_>,
+        shelf: &mut Shelf,
+    ) {
         let change = |pair: &String| {
             let (at, status) = split_pair(pair)?;
             let statuses = [("ACTIVE", CategoryStatus::Active), ("HIDDEN", CategoryStatus::Hidden)];
@@ -99,8 +153,13 @@ impl OwnColumns {
         }
         let field_cells = self.own_fields.read(cells, shelf);
         let category = ImportedCategory {
+            external_id: shelf.text(cells, id),
             place: (cells.record.row, cells.record.line),
             path: one_line(&path),
+            description: shelf.text(cells, description),
+            picture: filled(cells, picture).map(|address| (address, shelf.text(cells, self.picture_texts))),
+            product_order: list(cells, self.product_order),
+            condition: Some(shelf.text(cells, self.condition)).filter(|text| !text.is_empty()),
             is_hidden,
             schedule: schedule.unwrap_or_default(),
             field_cells,

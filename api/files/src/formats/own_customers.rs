@@ -1,8 +1,13 @@
-//! The columns that only Agora's own file of customers has: level, status, further addresses and wallets.
+//! The columns that only Agora's own file of customers has: tax exemptions, further addresses and wallets.
 
 use std::collections::BTreeMap;
 
-use agora_domain::{Currency, Money, address::Address, buyers::ADDRESSES_MAX};
+use agora_domain::{
+    Currency, Money,
+    address::Address,
+    buyers::{ADDRESSES_MAX, TaxExemption},
+    pricing::{country_of_region, is_known_country},
+};
 use agora_tables::address_cells;
 
 use crate::{
@@ -19,9 +24,11 @@ use crate::{
 };
 
 /// The names of those that are imported. Wallets are only reported.
-pub const IMPORTED: [&str; 5] = ["level", "status", "registration", "customer_since", "further_addresses"];
+pub const IMPORTED: [&str; 4] = ["tax_exemptions", "registration", "customer_since", "further_addresses"];
 
-const DISABLED: [(&str, bool); 2] = [("disabled", true), ("active", false)];
+/// Maximum number of exemptions of a customer, and of characters in a certificate, as in the API.
+const EXEMPTIONS_MAX: usize = 60;
+const CERTIFICATE_CHARS_MAX: usize = 80;
 /// In the order of [`address_cells`], then the company.
 const PARTS: [AddressPart; 10] = [
     AddressPart::Name,
@@ -37,8 +44,7 @@ const PARTS: [AddressPart; 10] = [
 ];
 
 pub struct OwnCustomers {
-    level: Option<ColumnIndex>,
-    status: Option<ColumnIndex>,
+    exemptions: Option<ColumnIndex>,
     registration: Option<ColumnIndex>,
     since: Option<ColumnIndex>,
     addresses: Option<ColumnIndex>,
@@ -57,10 +63,9 @@ pub struct OwnCustomers {
 impl OwnCustomers {
     pub fn new(columns: &Columns) -> Self {
         let find = |name: &str| (0..columns.len()).find(|at| columns.key(*at) == name);
-        let [level, status, registration, since, addresses] = IMPORTED.map(find);
+        let [exemptions, registration, since, addresses] = IMPORTED.map(find);
         Self {
-            level,
-            status,
+            exemptions,
             registration,
             since,
             addresses,
@@ -79,13 +84,31 @@ impl OwnCustomers {
     }
 
     pub fn complete(&self, customer: &mut ImportedCustomer, cells: &Cells<'_>, shelf: &mut Shelf) {
-        customer.level = self.level.map(|at| unescape_code(cells.text(Some(at))).to_owned());
+        customer.tax_exemptions = self.exemptions(cells, shelf);
         customer.field_cells = self.own_fields.read(cells, shelf);
-        customer.is_disabled = shelf.flag_or(cells, self.status, &DISABLED).unwrap_or(false);
+
         customer.addresses.extend(self.further_addresses(cells, shelf));
         let fields = FieldColumns(self.since.map(|at| (at, ColumnField::Date)).into_iter().collect());
         let since = FieldRow { cells: *cells, fields: &fields, shelf }.moment(ColumnField::Date);
         customer.created_at = since.or(customer.created_at);
+    }
+
+    fn exemptions(&self, cells: &Cells<'_>, shelf: &mut Shelf) -> Vec<TaxExemption> {
+        let place = cells.place(self.exemptions);
+        let is_valid = |one: &TaxExemption| {
+            is_known_country(country_of_region(&one.place).unwrap_or(&one.place))
+                && (1..=CERTIFICATE_CHARS_MAX).contains(&one.certificate.chars().count())
+        };
+        let given = serde_json::from_str::<Vec<TaxExemption>>(place.value).ok();
+        let given = given.filter(|all| all.len() <= EXEMPTIONS_MAX && all.iter().all(is_valid));
+        if given.is_none() && !place.value.is_empty() {
+            shelf.problems.change(
+                &place,
+                ProblemCode::NotSupported,
+                "not a list of exemptions as exported: it is left out",
+            );
+        }
+        given.unwrap_or_default()
     }
 
     /// Reads each address as a row of its own, so that it is checked like the default one.

@@ -28,3 +28,8 @@ pub fn unpack(cell: &str) -> Option<Vec<String>> {
     let cells = [name, part("sku:").unwrap_or_default(), part("quantity:")?, part("sub_total:").or(part("total:"))?];
     Some(cells.map(str::to_owned).into())
 }
+
+/// Returns one part of each refund or coupon in a cell such as `code:A|amount:3.00;code:B|amount:1.00`.
+pub fn parts<'a>(cell: &'a str, key: &str) -> Vec<&'a str> {
+    cell.split(';').filter_map(|entry| entry.strip_prefix(key)?.split('|').next()).collect()
+}

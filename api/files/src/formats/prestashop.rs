@@ -97,6 +97,7 @@ impl Platform for PrestaShop {
         Properties {
             prices: [self.price, impact, self.discounts.amount, self.discounts.percent].into_iter().flatten().collect(),
             has_points: false,
+            dates: self.discounts.days.into_iter().flatten().collect(),
             rounded_decimals: DECIMALS,
             ..properties
         }

@@ -18,7 +18,7 @@ const WHOLE: i128 = 100_000_000;
 pub struct DiscountColumns {
     pub amount: Option<ColumnIndex>,
     pub percent: Option<ColumnIndex>,
-    days: [Option<ColumnIndex>; 2],
+    pub days: [Option<ColumnIndex>; 2],
     label: Option<ColumnIndex>,
     /// The price with tax, if the one without tax is imported.
     gross: Option<ColumnIndex>,

@@ -14,14 +14,24 @@ use crate::{
     catalogue::{ImportedPrice, ImportedProduct, ImportedStock, ImportedVariant, PriceTag, SalePrice},
     copies::ENTRY_BYTES,
     fields::{ColumnField, TableMode, currency_in, title_stem},
+    html::decode_references,
     problem::ProblemCode,
-    shelf::{Shelf, Skipped, WeightUnit, split_list},
+    shelf::{Shelf, Skipped, WeightUnit, generated_code, split_list},
     stock_columns::stock_location,
     table::{Cells, ColumnIndex, Columns, is_total},
 };
 
 /// Name of the format for programs.
 pub const NAME: &str = "spreadsheet";
+const STOCK_STATUSES: [(&str, bool); 7] = [
+    ("instock", true),
+    ("in stock", true),
+    ("有货", true),
+    ("outofstock", false),
+    ("out of stock", false),
+    ("onbackorder", false),
+    ("缺货", false),
+];
 const DITTO_MARKS: [&str; 6] = ["〃", "同上", "ditto", "dito", "dto.", "idem"];
 
 /// Accepts a header with enough usual names for products or for changes.
@@ -66,6 +76,11 @@ pub fn reader(columns: &Columns, fields: &[ColumnField], mode: TableMode, has_ba
         categories: find(ColumnField::Categories),
         tags: find(ColumnField::Tags),
         status: find(ColumnField::Status),
+        counts_stock: find(ColumnField::CountsStock),
+        in_stock: find(ColumnField::InStock),
+        backorders: find(ColumnField::Backorders),
+        taxable: find(ColumnField::Taxable),
+        tax_class: find(ColumnField::TaxClass),
         location: find(ColumnField::Location),
         pictures: find(ColumnField::Pictures),
         product: find(ColumnField::Product),
@@ -98,6 +113,11 @@ struct Spreadsheet {
     categories: Option<ColumnIndex>,
     tags: Option<ColumnIndex>,
     status: Option<ColumnIndex>,
+    counts_stock: Option<ColumnIndex>,
+    in_stock: Option<ColumnIndex>,
+    backorders: Option<ColumnIndex>,
+    taxable: Option<ColumnIndex>,
+    tax_class: Option<ColumnIndex>,
     location: Option<ColumnIndex>,
     pictures: Option<ColumnIndex>,
     product: Option<ColumnIndex>,
@@ -189,6 +209,34 @@ impl Spreadsheet {
         true
     }
 
+    /// Returns the text from which a missing SKU is made. Goods with one name can differ in their barcodes.
+    fn handle(&mut self, title: &str, options: &[String], cells: &Cells<'_>, shelf: &Shelf) -> String {
+        let barcode = cells.text(self.barcode);
+        let is_new = cells.text(self.sku).is_empty()
+            && !barcode.is_empty()
+            && self.seen.insert((title.to_owned(), barcode.to_owned()));
+        let is_namesake = is_new && !shelf.is_free(&generated_code(title, options));
+        if is_namesake { format!("{title} {barcode}") } else { title.to_owned() }
+    }
+
+    fn read_availability(&self, variant: &mut ImportedVariant, cells: &Cells<'_>, shelf: &mut Shelf) {
+        let is_counted = shelf.flag(cells, self.counts_stock);
+        let is_in_stock = shelf.flag_or(cells, self.in_stock, &STOCK_STATUSES);
+        let allows_backorders = shelf.flag_or(cells, self.backorders, &[("notify", true)]) == Some(true);
+        variant.can_backorder =
+            cells.text(self.in_stock) == "onbackorder" || allows_backorders && is_counted != Some(false);
+
+        if is_counted == Some(false) {
+            variant.is_tracked = is_in_stock != Some(true) && !cells.text(self.in_stock).is_empty();
+            variant.on_hand = variant.on_hand.filter(|_| !variant.is_tracked);
+            variant.located.clear();
+        } else if is_counted.is_none() && is_in_stock == Some(true) {
+            // Without a column of stock, one with an unknown name could limit it.
+            variant.is_tracked =
+                self.stock.is_empty() || self.stock.iter().any(|(at, _)| !cells.text(Some(*at)).is_empty());
+        }
+    }
+
     fn read_product(&mut self, cells: &Cells<'_>, shelf: &mut Shelf) -> Result<(), Skipped> {
         if self.read_further_location(cells, shelf) {
             return Ok(());
@@ -204,7 +252,8 @@ impl Spreadsheet {
         }
         let options =
             self.options.iter().map(|(column, _)| shelf.copies.of(cells.text(Some(*column)))).collect::<Vec<_>>();
-        let code = shelf.variant_code(cells, self.sku, &title, &options);
+        let handle = self.handle(&title, &options, cells, shelf);
+        let code = shelf.variant_code(cells, self.sku, &handle, &options);
         let currency = self.named_currency(cells, shelf)?;
         let price = shelf.required_price(cells, self.price, currency);
         let (sku_code, price) = (code?, price?);
@@ -219,6 +268,8 @@ impl Spreadsheet {
         for (location, units) in stock {
             variant.add_stock(&location, units);
         }
+        self.read_availability(&mut variant, cells, shelf);
+        let tax_class = shelf.taxed_class(cells, self.taxable, self.tax_class);
         shelf.claim(&variant);
         let (variant_key, title_hash) = (self.variant_key(cells), xxh3_64(title.as_bytes()));
         let has_variants = self.product.is_some() || variant.options.iter().any(|value| !value.is_empty());
@@ -238,6 +289,9 @@ impl Spreadsheet {
                 shelf.problems.change(&cells.place(self.title), ProblemCode::DuplicateHandle, message);
             }
             self.by_variant.extend(variant_key.map(|key| (key, (*at, product.variants.len(), title_hash))));
+            if !cells.are_empty(&[self.taxable, self.tax_class]) && cells.text(self.tax_class) != "parent" {
+                shelf.compare_tax_class(product, &variant, tax_class.as_deref());
+            }
             product.variants.push(variant);
             return Ok(());
         }
@@ -248,10 +302,11 @@ impl Spreadsheet {
             line: variant.line,
             external_id: key,
             slug: None,
+            tax_class,
             title,
             description: shelf.text(cells, self.description),
             status: shelf.status(cells, self.status).unwrap_or_default(),
-            categories: split_list(&cells.text(self.categories).replace('，', ",")),
+            categories: split_list(&decode_references(cells.text(self.categories)).replace('，', ",")),
             tags: split_list(&cells.text(self.tags).replace(['，', '、'], ",")),
             options: self.options.iter().map(|(_, name)| shelf.copies.of(name)).collect(),
             pictures: split_list(cells.text(self.pictures)),
@@ -341,6 +396,7 @@ impl RowReader for Spreadsheet {
         let mut properties = Properties::new(NAME, "Spreadsheet", kind);
         properties.prices = self.price.into_iter().chain(self.sale_price.filter(|_| self.is_catalogue)).collect();
         properties.has_points = false;
+        properties.dates = self.sale_days.into_iter().flatten().collect();
         if self.currency.is_some() {
             properties.currency = CurrencyRule::InFile;
         } else if let Some(currency) = self.price_currency {

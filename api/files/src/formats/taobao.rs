@@ -118,7 +118,7 @@ impl Taobao {
             };
             let place = cells.place(self.variants);
             let Ok(minor) = parse_decimal(price, shelf.terms.mark, Currency::CNY.exponent()) else {
-                let message = format!("{price} is not a price: the variant {sku_code} is not imported");
+                let message = format!("{price} is not a price: correct the variant {sku_code}");
                 shelf.problems.skip(&place, ProblemCode::InvalidAmount, message);
                 continue;
             };
@@ -126,6 +126,13 @@ impl Taobao {
                 let message = format!("the SKU {sku_code} is used twice");
                 shelf.problems.skip(&place, ProblemCode::DuplicateSku, message);
                 continue;
+            }
+            if code.is_empty() {
+                shelf.problems.change(
+                    &place,
+                    ProblemCode::MissingSku,
+                    format!("the variant has no SKU: {sku_code} is used"),
+                );
             }
             let on_hand = shelf.whole(quantity).ok().flatten().map(|units| u64::try_from(units).unwrap_or(0));
             let mut variant = variant_of(cells, sku_code, PriceTag(Money::new(minor, Currency::CNY)), on_hand);

@@ -13,6 +13,7 @@ use crate::{
     catalogue::{ImportedProduct, ImportedVariant, PriceTag, Visibility},
     escape::unescape_code,
     html::{html_of, markdown_of, plain_text},
+    needed_fields::BuyerInput,
     problem::ProblemCode,
     shelf::{AmountUnit, Shelf, Skipped},
     table::{Cells, ColumnIndex, Columns},
@@ -36,8 +37,7 @@ pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {
             &["productoptiondescription", "productoptionchoices"],
         ]),
         sections: numbered([&["additionalinfotitle"], &["additionalinfodescription"], &[]]),
-        inputs: columns
-            .take_all(|key, _| (key.starts_with("customtextfield") || key.starts_with("modifiername")).then_some(())),
+        inputs: input_columns(columns),
         handle: columns.take(&["handleid", "handle"]),
         kind: columns.take(&["fieldtype"]),
         title: columns.take(&["name"]),
@@ -59,13 +59,24 @@ pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {
     Some(reader(platform, columns))
 }
 
+fn input_columns(columns: &mut Columns) -> Vec<[Option<ColumnIndex>; 5]> {
+    let mut inputs = Vec::new();
+    for (kind, name, count) in [("customtext", "field", 2), ("modifier", "name", 10)] {
+        for number in 1..=count {
+            let parts = [name, "charlimit", "mandatory", "type", "description"];
+            inputs.push(parts.map(|part| columns.take(&[&format!("{kind}{part}{number}")])));
+        }
+    }
+    inputs
+}
+
 struct Wix {
     /// Name, type and choices of each option.
     options: Vec<[Option<ColumnIndex>; 3]>,
     /// Title and text of further parts of the description.
     sections: Vec<[Option<ColumnIndex>; 3]>,
-    /// What buyers enter or choose besides the variant.
-    inputs: Vec<(ColumnIndex, ())>,
+    /// Name, limit, obligation, type and choices of what buyers enter besides the variant.
+    inputs: Vec<[Option<ColumnIndex>; 5]>,
     handle: Option<ColumnIndex>,
     kind: Option<ColumnIndex>,
     title: Option<ColumnIndex>,
@@ -89,14 +100,7 @@ impl Wix {
     /// Returns the choices of a row for each option of its product, with colours by their names.
     fn choices(&self, head: &Cells<'_>, cells: &Cells<'_>, shelf: &mut Shelf) -> Vec<Vec<String>> {
         let named = self.options.iter().filter(|[name, ..]| !head.text(*name).is_empty());
-        let choices = named.map(|[_, kind, choices]| {
-            let is_colour = matches!(head.text(*kind), "COLOR" | "SWATCH_CHOICES");
-            let name = |choice: &str| {
-                choice.split_once(':').filter(|_| is_colour).map_or(choice, |(_, name)| name.trim()).to_owned()
-            };
-            items(&shelf.text(cells, *choices), ';').map(name).collect()
-        });
-        choices.collect()
+        named.map(|[_, kind, choices]| choice_names(head.text(*kind), &shelf.text(cells, *choices))).collect()
     }
 
     /// Returns the price with the surcharge of a row, which can be negative.
@@ -177,12 +181,31 @@ impl Wix {
         if !head.text(self.brand).is_empty() {
             product.attributes.insert("Brand".to_owned(), shelf.text(head, self.brand));
         }
-        for (column, ()) in self.inputs.iter().filter(|(column, ())| !head.text(Some(*column)).is_empty()) {
-            let message = "buyers cannot enter texts or choose extras: the field is left out";
-            shelf.problems.change(&head.place(Some(*column)), ProblemCode::NotSupported, message);
+        for &[name, limit, mandatory, kind, choices] in
+            self.inputs.iter().filter(|[name, ..]| !head.text(*name).is_empty())
+        {
+            let has_choices = head.text(kind).ends_with("CHOICES");
+            let input = BuyerInput {
+                label: shelf.text(head, name),
+                is_required: shelf.flag(head, mandatory).unwrap_or(has_choices),
+                chars_max: shelf.whole(head.text(limit)).ok().flatten(),
+                choices: if has_choices {
+                    choice_names(head.text(kind), &shelf.text(head, choices))
+                } else {
+                    Vec::new()
+                },
+            };
+            shelf.add_input(&mut product, input, &head.place(name));
         }
         Ok(product)
     }
+}
+
+fn choice_names(kind: &str, text: &str) -> Vec<String> {
+    let is_colour = matches!(kind, "COLOR" | "SWATCH_CHOICES");
+    let name =
+        |choice: &str| choice.split_once(':').filter(|_| is_colour).map_or(choice, |(_, name)| name.trim()).to_owned();
+    items(text, ';').map(name).collect()
 }
 
 fn decimals(price: Money, shelf: &Shelf) -> u32 {

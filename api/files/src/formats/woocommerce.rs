@@ -9,7 +9,7 @@ use agora_domain::catalogue::VARIANTS_MAX;
 
 use super::{ImportKind, Properties, RowReader, grouped::complete_options};
 use crate::{
-    catalogue::{ImportedProduct, ImportedVariant, UNTAXED_CLASS, Visibility},
+    catalogue::{ImportedProduct, ImportedVariant, Visibility},
     copies::TEXT_BYTES,
     dates::day,
     escape::{unescape_code, unescape_text},
@@ -244,14 +244,6 @@ impl Woocommerce {
         whole_id(cells.text(self.published)) == "-1"
     }
 
-    fn tax_class(&self, cells: &Cells<'_>, shelf: &mut Shelf) -> Option<String> {
-        // With `shipping`, only the shipping is taxed.
-        match shelf.flag_or(cells, self.tax_status, &[("taxable", true), ("shipping", false), ("none", false)]) {
-            Some(false) => Some(UNTAXED_CLASS.to_owned()),
-            Some(true) | None => shelf.tax_class(cells, self.tax_class),
-        }
-    }
-
     fn weight_g(&self, cells: &Cells<'_>, shelf: &mut Shelf) -> Option<u64> {
         self.weight.and_then(|(column, unit)| shelf.weight_g(cells, Some(column), unit))
     }
@@ -306,7 +298,7 @@ impl Woocommerce {
             markdown,
             status: status.unwrap_or_default(),
             hidden: shelf.flag_or(cells, self.visibility, &listed) == Some(false),
-            tax_class: self.tax_class(cells, shelf),
+            tax_class: shelf.taxed_class(cells, self.tax_status, self.tax_class),
             categories: names(cells, self.categories),
             tags: names(cells, self.tags),
             pictures: split_list(cells.text(self.images)),
@@ -391,7 +383,7 @@ impl Woocommerce {
             is_draft,
             has_own_stock: !cells.text(self.stock).is_empty(),
             has_own_tax_class: !matches!(cells.text(self.tax_class), "" | "parent"),
-            tax_class: self.tax_class(cells, shelf),
+            tax_class: shelf.taxed_class(cells, self.tax_status, self.tax_class),
         }
     }
 
@@ -515,6 +507,7 @@ impl RowReader for Woocommerce {
         let mut properties = Properties::new("woocommerce_products", "WooCommerce products", ImportKind::Products);
         properties.prices = self.price.into_iter().chain(self.sale_price).collect();
         properties.has_points = false;
+        properties.dates = self.sale_dates.0.into_iter().chain(self.sale_dates.1).collect();
         properties
     }
 

@@ -212,7 +212,7 @@ fn a_taobao_data_pack_is_read() {
         "棉麻衬衫 (DRAFT): CS-1 [军绿/S] 99.00 CNY x5; 棉麻衬衫-天蓝-s [天蓝/S] 109.00 CNY x10",
         "马克杯 (DRAFT): MUG [] 19.50 CNY x3",
     ];
-    check(&file, "taobao_products", &products, &[]);
+    check(&file, "taobao_products", &products, &[(4, ProblemCode::MissingSku)]);
     assert_eq!(file.catalogue.products[0].unpack().options, ["颜色", "尺码"]);
     assert_eq!(file.catalogue.products[0].unpack().pictures, ["https://img.example.com/1.jpg"]);
     assert!(!file.has_open_questions());
@@ -308,8 +308,13 @@ fn a_workbook_is_read_from_its_first_sheet_with_products() {
         ("xl/worksheets/sheet2.xml", &products),
     ]);
     let file = read_bytes(&bytes, &answers("EUR")).unwrap();
-    let problems = [(1, ProblemCode::SheetLeftOut), (7, ProblemCode::InvalidAmount)];
-    check(&file, "spreadsheet", &["Green tea (DRAFT): 000458 [] 19.99 EUR x?"], &problems);
+    let problems = [(1, ProblemCode::SheetLeftOut)];
+    check(
+        &file,
+        "spreadsheet",
+        &["Green tea (DRAFT): 000458 [] 19.99 EUR x?", "Cup (DRAFT): 9521234000013 [] 12.50 EUR x?"],
+        &problems,
+    );
     assert_eq!((file.header_row, file.delimiter, file.rows), (Some(2), None, 2));
 }
 
@@ -374,7 +379,12 @@ fn products_in_the_form_of_shopify_have_the_same_variants() {
     let currency = Some("EUR".parse().unwrap());
     for (_, bytes) in exported(&file, ProductLayout::Shopify { currency }) {
         let again = read_bytes(&bytes, &answers("EUR")).unwrap();
-        check(&again, "shopify_products", &short(&file).iter().map(String::as_str).collect::<Vec<_>>(), &[]);
+        check(
+            &again,
+            "shopify_products",
+            &short(&file).iter().map(String::as_str).collect::<Vec<_>>(),
+            &[(3, ProblemCode::MissingStock)],
+        );
         let old = file.catalogue.products[0].unpack();
         let new = again.catalogue.products[0].unpack();
         assert_eq!((&new.title, &new.pictures, &new.attributes), (&old.title, &old.pictures, &old.attributes));

@@ -1,5 +1,6 @@
 //! Reads files of every format, and exports of other shops.
 
+mod arrivals;
 mod cells;
 mod columns;
 mod containers;

@@ -263,12 +263,13 @@ fn a_column_of_yes_and_no_is_a_status() {
 }
 
 #[test]
-fn a_gift_card_of_shopify_is_not_put_on_sale() {
+fn a_gift_card_of_shopify_is_sold_as_one() {
     let file = read(
         "Handle,Title,Variant SKU,Variant Price,Gift Card,Status\ng,Gift,G,10,TRUE,active\nc,Cup,C,5,FALSE,active\n",
     );
     let statuses: Vec<_> = file.catalogue.products().map(|product| product.status.name()).collect();
-    assert_eq!((statuses, codes(&file)), (vec!["DRAFT", "ACTIVE"], vec![(2, Code::GiftCard)]));
+    assert_eq!((statuses, codes(&file)), (vec!["ACTIVE", "ACTIVE"], vec![(2, Code::GiftCard)]));
+    assert!(file.catalogue.variants().map(|variant| variant.is_gift_card).eq([true, false]));
 }
 
 /// From Shopware 10603, Dolibarr 12826 and Open Food Network 10461.

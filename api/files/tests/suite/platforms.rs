@@ -87,10 +87,7 @@ fn wix_variants_have_surcharges_and_the_discount_of_their_product() {
     assert_eq!((cap.status, mat.status), (Visibility::Active, Visibility::Draft));
     assert_eq!(cap.pictures, ["https://static.wixstatic.com/media/1_a~mv2.png"]);
     assert_eq!(cap.categories, ["Hats", "New"]);
-    assert_eq!(
-        codes(&file),
-        [(4, ProblemCode::NotSupported), (4, ProblemCode::MissingSku), (6, ProblemCode::InvalidAmount)]
-    );
+    assert_eq!(codes(&file), [(4, ProblemCode::MissingSku), (6, ProblemCode::InvalidAmount)]);
 }
 
 #[test]

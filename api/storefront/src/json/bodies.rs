@@ -263,6 +263,12 @@ pub struct StorefrontProduct<'a> {
     /// Warnings and safety information, as plain text.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub safety_warnings: Option<&'a str>,
+    /// Replaces `title` in search results.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub seo_title: Option<&'a str>,
+    /// Replaces `description` in search results.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub seo_description: Option<&'a str>,
     /// The maker of the product.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub manufacturer: Option<StorefrontParty>,

@@ -179,6 +179,8 @@ impl CatalogueJson<'_> {
             variants: Vec::from_iter(product.variants.iter().map(|variant| self.variant(product, variant))),
             withdrawal_exception: content.withdrawal_exception,
             safety_warnings: content.safety_warnings.as_deref(),
+            seo_title: content.seo_title.as_deref(),
+            seo_description: content.seo_description.as_deref(),
             manufacturer: maker.map(|one| party([&one.name, &one.postal_address, &one.electronic_address])),
             responsible_person: person.map(|one| party([&one.name, &one.postal_address, &one.electronic_address])),
         })

@@ -20,7 +20,7 @@ mod product_view;
 mod products;
 mod redirects;
 mod skus;
-mod translations;
+pub mod translations;
 
 use agora_api_base::{
     endpoint::Endpoint,

@@ -17,8 +17,8 @@ use agora_domain::{
     catalogue::{
         ATTRIBUTES_MAX, Category, CompareAtKind, ContentMeasure, DESCRIPTION_CHARS_MAX, DescriptionFormat,
         Manufacturer, OPTIONS_MAX, OmittedFields, PICTURES_MAX, PRICE_CODE_CHARS_MAX, PRODUCT_CATEGORIES_MAX,
-        ProductFields, ProductPicture, ProductStatus, RequestedSku, RequestedVariant, SLUG_CHARS_MAX, TAGS_MAX,
-        VARIANTS_MAX, VariantSale, WARNINGS_CHARS_MAX, WithdrawalException, slug_of,
+        ProductFields, ProductPicture, ProductStatus, RequestedSku, RequestedVariant, SEO_DESCRIPTION_CHARS_MAX,
+        SLUG_CHARS_MAX, TAGS_MAX, VARIANTS_MAX, VariantSale, WARNINGS_CHARS_MAX, WithdrawalException, slug_of,
     },
     command::{CODE_CHARS_MAX, NAME_CHARS_MAX},
     document::DocumentId,
@@ -73,6 +73,8 @@ pub struct ProductBody {
     withdrawal_exception: Omittable<Option<WithdrawalException>>,
     manufacturer_id: Omittable<Option<GivenId<DocumentId<Manufacturer>>>>,
     safety_warnings: Omittable<Option<FreeText<WARNINGS_CHARS_MAX>>>,
+    seo_title: Omittable<Option<FreeText<NAME_CHARS_MAX>>>,
+    seo_description: Omittable<Option<FreeText<SEO_DESCRIPTION_CHARS_MAX>>>,
     /// Values of own fields, by their keys. Those that are not named stay, and null removes one.
     fields: Omittable<GivenValues>,
 }
@@ -256,6 +258,14 @@ impl ProductBody {
                 .safety_warnings
                 .0
                 .map(|text| check.value("/safety_warnings", text).filter(|text| !text.trim().is_empty())),
+            seo_title: self
+                .seo_title
+                .0
+                .map(|text| check.value("/seo_title", text).filter(|text| !text.trim().is_empty())),
+            seo_description: self
+                .seo_description
+                .0
+                .map(|text| check.value("/seo_description", text).filter(|text| !text.trim().is_empty())),
             category_ids: check.value("/category_ids", self.category_ids).map(|ids| {
                 let mut seen = BTreeSet::new();
                 ids.into_iter().filter(|id| seen.insert(id.uid())).collect()

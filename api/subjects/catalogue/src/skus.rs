@@ -14,7 +14,7 @@ use agora_api_base::{
     response::{
         money::GivenMoney,
         page::PageView,
-        problem::{ApiResult, Problem, Success},
+        problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
         schema::{about, filled_text},
     },
@@ -52,6 +52,11 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Changes the name, the price, `sellable` or `listed` of a SKU, if `If-Match` names its current version.")
             .versioned()
             .body::<SkuPatch>()
+            .returns::<SkuView>(),
+        Endpoint::write(Method::POST, "/api/v2/skus/{sku_id}/change-code", "changeSkuCode", change_code).needs(Permission::CatalogWrite)
+            .about("Gives a SKU another code. Orders keep the former one, and imports still find the SKU by it.")
+            .body::<NewSkuCode>()
+            .may_fail_with(&[Code::DuplicateExternalId])
             .returns::<SkuView>(),
         Endpoint::get("/api/v2/skus/by-code/{code}", Access::Shop, "getSkuByCode", by_code).needs(Permission::CatalogRead).for_one_account()
             .about("Returns the SKU with the given code.")
@@ -140,6 +145,26 @@ async fn change(mut call: Call) -> ApiResult<Reply> {
     let Answer::Sku(sku) = &written.answer else { return Err(odd_answer(&written)) };
     let reply = Reply::json(Success::Ok, &SkuView::new(sku, written.index).listed(listed));
     Ok(reply.version(sku.version).written(written.index, written.replayed))
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct NewSkuCode {
+    /// A code that no other SKU has or has had.
+    sku_code: Label<CODE_CHARS_MAX>,
+}
+
+async fn change_code(mut call: Call) -> ApiResult<Reply> {
+    let sku = call.id::<SkuId>("sku_id")?;
+    let given: NewSkuCode = parse(&call.body().await?)?;
+    let mut check = Check::default();
+    let code = check.value("/sku_code", given.sku_code);
+
+    let written = call.write(check.done(Some(Command::RecodeSku { sku, code }))?).await?;
+    let Answer::Sku(sku) = &written.answer else { return Err(odd_answer(&written)) };
+    Ok(Reply::json(Success::Ok, &SkuView::new(sku, written.index))
+        .version(sku.version)
+        .written(written.index, written.replayed))
 }
 
 /// Returns the one version that the shop compares with the current one. For a list or `*` it is the

@@ -8,7 +8,7 @@ use agora_api_base::{
     documents::{self, DeletedView, json_text},
     endpoint::{Call, Endpoint},
     forms::{
-        Form, NewBody, RuleReader, RuleWrite,
+        Form, NewBody, RuleWrite,
         replace::{self, ReplacedView},
     },
     request::{
@@ -26,6 +26,7 @@ use agora_api_base::{
 use agora_domain::{
     Command, Document, Uid,
     catalogue::{Category, DescriptionFormat, Product, Translation},
+    check::Check,
     command::NAME_CHARS_MAX,
     document::{BODY_BYTES_MAX, DocumentBody, DocumentId, DocumentOperation, ListKey},
     id::PrefixedId,
@@ -41,7 +42,7 @@ const ONE: &str = "/api/v2/translations/{object_id}/{language}";
 const STATUSES: &[&str] = &["MISSING", "OUTDATED", "INCOMPLETE", "CURRENT"];
 /// Fields of responses that a request may contain, so that a client can send back what it has read.
 const IGNORED: [&str; 5] = ["object_id", "language", "status", "original", "warnings_digest"];
-static FORM: Form<Translation> = Form::new(checked);
+static FORM: Form<Translation> = Form::new(|translation, reader| Ok(checked(translation, reader.check)));
 
 pub fn endpoints() -> Vec<Endpoint> {
     let endpoints = [
@@ -106,28 +107,28 @@ struct TranslationState {
     status: &'static str,
 }
 
-fn checked(mut translation: Translation, reader: &mut RuleReader<'_>) -> ApiResult<Translation> {
+/// Returns a translation without its empty texts.
+pub fn checked(mut translation: Translation, check: &mut Check) -> Translation {
     let description = translation.description.take().filter(|text| !text.trim().is_empty());
-    translation.description =
-        description.and_then(|text| reader.check.read("/description", Markdown::<BODY_BYTES_MAX>(text)));
+    translation.description = description.and_then(|text| check.read("/description", Markdown::<BODY_BYTES_MAX>(text)));
     let warnings = translation.safety_warnings.take().filter(|text| !text.trim().is_empty());
     translation.safety_warnings =
-        warnings.and_then(|text| reader.check.long_text(format_args!("/safety_warnings"), text, BODY_BYTES_MAX));
+        warnings.and_then(|text| check.long_text(format_args!("/safety_warnings"), text, BODY_BYTES_MAX));
     if let Some(name) = &translation.name {
-        reader.check.label(format_args!("/name"), name, NAME_CHARS_MAX);
+        check.label(format_args!("/name"), name, NAME_CHARS_MAX);
     }
     let mut seen = BTreeSet::new();
     for (row, one) in translation.options.iter().enumerate() {
         for (field, text) in [("option", Some(&one.option)), ("value", one.value.as_ref()), ("text", Some(&one.text))] {
             if let Some(text) = text {
-                reader.check.label(format_args!("/options/{row}/{field}"), text, NAME_CHARS_MAX);
+                check.label(format_args!("/options/{row}/{field}"), text, NAME_CHARS_MAX);
             }
         }
         if !seen.insert((one.option.clone(), one.value.clone())) {
-            reader.wrong(format_args!("/options/{row}"), "DUPLICATE", "is listed twice: remove one of them");
+            check.wrong(format_args!("/options/{row}"), "DUPLICATE", "is listed twice: remove one of them");
         }
     }
-    Ok(translation)
+    translation
 }
 
 /// The texts that can be translated.

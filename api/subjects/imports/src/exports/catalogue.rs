@@ -8,6 +8,7 @@ use std::{
 use agora_actors::ReadView;
 use agora_api_base::{
     endpoint::Call,
+    kinds::SkuCost,
     request::{as_of, headers::Reading},
     response::{
         download::{download, table_format},
@@ -20,12 +21,13 @@ use agora_api_base::{
 };
 use agora_domain::{
     Document, Money, Sku, SkuId, Uid,
-    catalogue::{Category, CategoryStatus, Manufacturer, PriceList, Product, ProductStatus, sku_name},
+    catalogue::{Category, CategoryStatus, Manufacturer, PriceList, Product, ProductStatus, Translation, sku_name},
     document::{DocumentId, ListKey},
     fields::FieldOwner,
     id::PrefixedId,
     markdown::{move_pictures, picture_at},
     people::Permission,
+    shop::ShopLanguage,
     stock::{Location, SafetyMode, SafetyPolicy, SkuPolicy},
 };
 use agora_files::{
@@ -55,9 +57,12 @@ pub async fn products(call: Call) -> ApiResult<Reply> {
         false => ProductLayout::Agora,
     };
     let has_stock = call.may(Permission::StockRead);
+    let languages = Vec::from_iter(call.api.languages().ids());
+    let has_settings = call.may(Permission::SettingsRead);
     let address = shop_address(&call.headers).unwrap_or_default();
     download(&call, rows, "products", format, move |rows, output| {
-        let keys = rows.own_fields().map_err(io::Error::other)?.keys(&FieldOwner::CATALOGUE);
+        let fields = rows.own_fields().map_err(io::Error::other)?;
+        let keys = fields.keys(&FieldOwner::CATALOGUE);
         let mut file = ProductFile::with_fields(output, format, layout, keys)?;
         let mut shop = ExportedShop { rows, categories: BTreeMap::new(), has_stock, address };
         for id in rows.document_ids::<Product>(ListKey::ALL, None, false) {
@@ -71,8 +76,14 @@ pub async fn products(call: Call) -> ApiResult<Reply> {
                 Some(_) => Ok(()),
                 None => file.write(&shop.bare_sku(sku)?),
             })?;
-            for (id, category) in shop.all_categories()? {
-                file.write_category(&id.to_string(), &category)?;
+            for category in shop.all_categories()? {
+                file.write_category(&category)?;
+            }
+            for field in fields.0.values().filter(|field| has_settings && !field.archived) {
+                file.write_field(field)?;
+            }
+            for language in &languages {
+                shop.write_translations(&mut file, *language)?;
             }
         }
         file.finish()
@@ -112,19 +123,33 @@ impl ExportedShop<'_> {
     }
 
     /// Returns the categories level by level, so that an import creates siblings in their order.
-    fn all_categories(&mut self) -> io::Result<Vec<(CategoryId, ImportedCategory)>> {
+    fn all_categories(&mut self) -> io::Result<Vec<ImportedCategory>> {
         let (rows, mut all) = (self.rows, Vec::new());
         for id in rows.document_ids::<Category>(ListKey::ALL, None, false) {
             let id = id.map_err(io::Error::other)?;
             let Some(category) = rows.content::<Category>(id.uid()).map_err(io::Error::other)? else { continue };
             let (is_hidden, schedule) = (category.status == CategoryStatus::Hidden, category.schedule);
             let field_cells = field_cells(&category.fields);
-            all.push((
-                id,
-                ImportedCategory { place: (0, 0), path: self.category(id)?.0, is_hidden, schedule, field_cells },
-            ));
+            let picture = category.picture.map(|picture| (self.picture(&picture.hash), picture.alt));
+            let mut product_order = Vec::new();
+            for product in &category.product_order {
+                product_order.extend(self.slug(product.uid())?);
+            }
+
+            all.push(ImportedCategory {
+                external_id: id.to_string(),
+                place: (0, 0),
+                path: self.category(id)?.0,
+                is_hidden,
+                schedule,
+                field_cells,
+                description: category.description,
+                condition: category.condition,
+                product_order,
+                picture,
+            });
         }
-        all.sort_by_cached_key(|(_, category)| category_levels(&category.path).len());
+        all.sort_by_cached_key(|category| category_levels(&category.path).len());
         Ok(all)
     }
 
@@ -152,6 +177,8 @@ impl ExportedShop<'_> {
         }
         if self.has_stock {
             variant.safety = self.safety(sku.id)?.map(Box::new);
+            let cost = self.rows.content::<SkuCost>(SkuCost::id_of(sku.id)).map_err(io::Error::other)?;
+            variant.cost = cost.and_then(|cost| cost.unit_cost).map(PriceTag);
         }
         Ok(variant)
     }
@@ -184,6 +211,29 @@ impl ExportedShop<'_> {
         })
     }
 
+    fn slug(&self, product: Uid) -> io::Result<Option<String>> {
+        Ok(self.rows.content::<Product>(product).map_err(io::Error::other)?.map(|product| product.slug))
+    }
+
+    fn write_translations(&mut self, file: &mut ProductFile<impl io::Write>, language: ShopLanguage) -> io::Result<()> {
+        let rows = self.rows;
+        for id in rows.document_ids::<Translation>(Translation::listed(language), None, false) {
+            let texts = rows
+                .content::<Translation>(id.map_err(io::Error::other)?.uid())
+                .map_err(io::Error::other)?
+                .unwrap_or_default();
+            let name = match (texts.category(), texts.object()) {
+                (Some(category), _) => Some(self.category(category.into())?.0),
+                (None, Some(product)) => self.slug(product)?,
+                (None, None) => None,
+            };
+            if let Some(name) = name {
+                file.write_translation(&name, &texts)?;
+            }
+        }
+        Ok(())
+    }
+
     fn picture(&self, hash: &str) -> String {
         format!("{}/media/{hash}", self.address)
     }
@@ -199,6 +249,7 @@ impl ExportedShop<'_> {
             variants.push(ImportedVariant {
                 sku_name: has_own_name.then(|| sku.terms.name.as_str().into()),
                 can_backorder: variant.can_backorder(),
+                is_gift_card: variant.gift_card,
                 needs_shipping: variant.needs_shipping(),
                 sellable: sku.terms.sellable || paused.contains(&sku.id),
                 picture: variant.picture.as_deref().map(|hash| self.picture(hash)),

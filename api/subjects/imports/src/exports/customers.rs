@@ -55,6 +55,7 @@ const COLUMNS: &[TableColumn] = &[
     TableColumn::text("further_addresses"),
     TableColumn::text("other_wallets"),
     TableColumn::text("company"),
+    TableColumn::text("tax_exemptions"),
 ];
 
 /// Returns the balances in other currencies than that of the shop, such as `EUR=5.00, JPY=300`.
@@ -122,6 +123,11 @@ pub async fn export(call: Call) -> ApiResult<Reply> {
                     if further.is_empty() { String::new() } else { json!(further).to_string() },
                     other_wallets(account, currency),
                     address.company,
+                    if customer.tax_exemptions.is_empty() {
+                        String::new()
+                    } else {
+                        json!(customer.tax_exemptions).to_string()
+                    },
                 ]);
                 let fields = caller.shown_customer_fields(&rules.fields, customer.fields);
                 cells.extend(keys.iter().map(|key| field_cell(fields.get(key))));

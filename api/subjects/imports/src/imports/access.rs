@@ -2,10 +2,12 @@
 
 use agora_api_base::{
     access::auth::Caller,
+    endpoint::Call,
     response::problem::{ApiResult, Code, Problem},
 };
 use agora_domain::{
     catalogue::Import,
+    document::TERMS_LEVEL,
     people::Permission::{self, CatalogRead, CatalogWrite, CustomersWrite, OrdersWrite, ShipmentsWrite},
 };
 use agora_files::ImportKind;
@@ -21,6 +23,11 @@ const KINDS: [ImportKind; 6] = [
     ImportKind::Orders,
     ImportKind::Tracking,
 ];
+
+/// Whether an import may also write what needs this permission. Nodes of release 0.8 would not.
+pub fn may_also(call: &Call, permission: Permission) -> bool {
+    call.may(permission) && call.api.shop.cluster().journal().feature_level() >= TERMS_LEVEL
+}
 
 /// Returns the name in [`Import::kind`].
 pub fn name_of(kind: ImportKind) -> &'static str {

@@ -2,17 +2,26 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use agora_actors::{ReadView, Written, block_in_place};
-use agora_api_base::{documents::json_text, request::fingerprint::fingerprint, response::problem::ApiResult};
+use agora_actors::{
+    ReadView, Written, block_in_place,
+    conditions::{ConditionPlace, stored_variables},
+};
+use agora_api_base::{
+    documents::json_text, request::fingerprint::fingerprint, response::problem::ApiResult,
+    shared::conditions::read_expression,
+};
 use agora_domain::{
-    Answer, Command, KeyRef,
-    catalogue::{Category, CategoryStatus},
+    Answer, Command, KeyRef, Uid,
+    catalogue::{Category, CategoryStatus, DESCRIPTION_CHARS_MAX},
+    check::Check,
     command::NAME_CHARS_MAX,
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
-    fields::{FieldOwner, FieldValues},
+    fields::{FieldOwner, FieldValues, OwnFields},
     id::PrefixedId,
 };
-use agora_files::{Catalogue, ImportedCategory, ImportedProduct, category_levels, values_in_cells};
+use agora_files::{
+    Catalogue, CellPlace, ImportedCategory, ImportedProduct, ProblemCode, ReadFile, category_levels, values_in_cells,
+};
 
 use super::{
     parts::step_key,
@@ -76,6 +85,7 @@ impl Categories {
                             status: if is_hidden { CategoryStatus::Hidden } else { CategoryStatus::Active },
                             schedule: row.map(|row| row.schedule.clone()).unwrap_or_default(),
                             fields: values.unwrap_or_default().applied_to(FieldValues::new()),
+                            description: row.map(|row| row.description.clone()).unwrap_or_default(),
                             ..Category::new(name.clone(), parent)
                         };
                         let Some(id) = create(writer, [number, level], &category).await? else { break };
@@ -90,9 +100,33 @@ impl Categories {
         Ok(Self(found))
     }
 
+    pub fn find(&self, path: &str) -> Option<Uid> {
+        self.0.get(path).map(|id| id.uid())
+    }
+
     /// Returns the ids of a product's categories.
     pub fn of(&self, product: &ImportedProduct) -> Vec<String> {
         product.categories.iter().filter_map(|path| self.0.get(path)).map(CategoryId::to_string).collect()
+    }
+}
+
+/// Reports and removes the descriptions and conditions that no category can have.
+pub fn check(file: &mut ReadFile, fields: &OwnFields) {
+    let variables = stored_variables(fields);
+    for category in &mut file.catalogue.categories {
+        let mut check = Check::default();
+        let description = std::mem::take(&mut category.description);
+        category.description =
+            check.long_text(format_args!("Description"), description, DESCRIPTION_CHARS_MAX).unwrap_or_default();
+        category.condition.take_if(|source| {
+            read_expression(&mut check, "Category condition", source, ConditionPlace::Category, &variables).is_none()
+        });
+
+        let (row, line) = category.place;
+        for fault in check.faults {
+            let place = CellPlace { row, line, column: &fault.pointer, value: &category.path };
+            file.problems.change(&place, ProblemCode::NotSupported, format!("{}: it is left out", fault.message));
+        }
     }
 }
 

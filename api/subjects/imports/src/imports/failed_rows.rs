@@ -52,7 +52,7 @@ pub async fn failed_rows(call: Call) -> ApiResult<Reply> {
 fn table(packed: &PackedFile, file: &ReadFile, mut errors: RowErrors) -> Result<String, FileError> {
     errors.add_unlisted(&file.problems);
     let RowErrors(errors) = errors;
-    let mut wanted: BTreeSet<u64> = errors.keys().copied().collect();
+    let mut wanted: BTreeSet<u64> = errors.keys().chain(&file.problems.related_rows).copied().collect();
     for product in file.catalogue.products() {
         // The rows of a product only make sense together.
         let rows = || product.variants.iter().map(|variant| variant.row).chain([product.row]);

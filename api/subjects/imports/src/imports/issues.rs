@@ -20,7 +20,7 @@ use agora_api_base::{
     },
 };
 use agora_domain::{Uid, catalogue::Import, document::DocumentBody, id::PrefixedId};
-use agora_files::{Problems, RowIssue, RowProblem};
+use agora_files::{EXAMPLES_MAX, Problems, RowIssue};
 use serde_json::Value;
 
 use super::{
@@ -44,6 +44,20 @@ pub struct IssueLog {
     errors: u64,
     warnings: u64,
     pending: Vec<String>,
+    examples: CodeExamples,
+}
+
+/// Keeps frequent issues from pushing rare ones out of a list.
+#[derive(Default)]
+pub struct CodeExamples(BTreeMap<String, u64>);
+
+impl CodeExamples {
+    /// Counts an issue, and returns whether it is among the first with its code.
+    pub fn admit(&mut self, issue: &RowIssue) -> bool {
+        let count = self.0.entry(issue.code.clone()).or_default();
+        *count += 1;
+        *count <= EXAMPLES_MAX
+    }
 }
 
 impl IssueLog {
@@ -71,12 +85,14 @@ impl IssueLog {
         Ok(log)
     }
 
-    pub fn add_problem(&mut self, problem: &RowProblem) {
-        self.add(json_text(problem));
-    }
-
     pub fn add_issue(&mut self, issue: &RowIssue) {
-        self.add(json_text(issue));
+        let line = json_text(issue);
+        let is_example = self.examples.admit(issue);
+        if self.count(&line) <= ISSUES_MAX || is_example {
+            self.pending.push(line);
+        } else if issue.is_error() && issue.row > 0 {
+            self.pending.push(issue.row.to_string());
+        }
     }
 
     /// Counts an issue, and returns the number of those with its severity.
@@ -84,15 +100,6 @@ impl IssueLog {
         let count = if is_error(line) { &mut self.errors } else { &mut self.warnings };
         *count += 1;
         *count
-    }
-
-    fn add(&mut self, line: String) {
-        if self.count(&line) <= ISSUES_MAX {
-            self.pending.push(line);
-        } else if is_error(&line) {
-            let issue: Value = serde_json::from_str(&line).unwrap_or_default();
-            self.pending.extend(issue["row"].as_u64().filter(|row| *row > 0).map(|row| row.to_string()));
-        }
     }
 
     /// Stores all issues since the last time. `done` is the number of steps in the last report.

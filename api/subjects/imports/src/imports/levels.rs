@@ -105,7 +105,21 @@ pub async fn write_by_location(
     let actor = writer.requester.actor.to_string();
     let named: Vec<_> = target.rows.iter().filter_map(|row| locations.find(row.location.as_deref()?)).collect();
     let opening_at = target.is_opening.then_some(named.as_slice());
+    let sku = writer.api.shop.read_local()?.sku_by_code(&target.first.sku_code)?;
+    let will_fail = |row: &ImportedStock| {
+        let location = row.location.as_deref().map_or(Some(LocationId::DEFAULT), |name| locations.find(name));
+        location.is_none_or(|at| {
+            !target.is_opening && sku.as_ref().is_some_and(|sku| sku.locations().at(at).reserved > row.quantity)
+        })
+    };
+    let failing: HashSet<u64> = target.rows.iter().filter(|row| will_fail(row)).map(|row| row.row).collect();
+
     for (at, &row) in target.rows.iter().enumerate() {
+        // A row can have several locations, and is applied whole or not at all.
+        if failing.contains(&row.row) && !will_fail(row) {
+            continue;
+        }
+
         let name = row.location.as_deref();
         let result = match name.map_or(Some(LocationId::DEFAULT), |name| locations.find(name)) {
             None => Err(RowIssue::of("UNKNOWN_LOCATION", NO_LOCATION).for_value("Location", name.unwrap_or_default())),
@@ -268,4 +282,15 @@ pub fn price(view: &ReadView, price: &ImportedPrice) -> ApiResult<Result<StepPla
         sellable: None,
     };
     Ok(Ok(StepPlan::Write(Box::new(command), Done::Changed)))
+}
+
+/// Returns the problem of a price that the SKU would refuse, so that the stock of its row stays too.
+///
+/// # Errors
+/// 500 when the rows cannot be read.
+pub fn refused_price(view: &ReadView, price: &ImportedPrice) -> ApiResult<Option<RowIssue>> {
+    let own = view.sku_by_code(&price.sku_code)?.map(|sku| sku.terms.price.currency);
+    let other = own.filter(|own| *own != price.price.0.currency);
+    Ok(other
+        .map(|own| RowIssue::of("CURRENCY_MISMATCH", format!("the SKU has its price in {own}: its stock stays too"))))
 }

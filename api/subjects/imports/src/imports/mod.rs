@@ -22,6 +22,7 @@ pub mod levels;
 mod list;
 mod manufacturers;
 pub mod mentions;
+pub mod omissions;
 mod order_numbers;
 pub mod pace;
 mod packed;
@@ -31,12 +32,14 @@ mod past_order_updates;
 mod past_orders;
 pub mod pictures;
 pub mod policies;
+pub mod presentation;
 mod preview;
 pub mod price_lists;
 pub mod products;
 pub mod records;
+pub mod settings;
 mod start;
-mod tables;
+pub mod tables;
 pub mod writer;
 
 use agora_api_base::{
@@ -69,6 +72,7 @@ pub fn endpoints() -> Vec<Endpoint> {
                 "mode",
                 "dates",
                 "compare_at",
+                "markets",
                 "update_prices",
                 "products",
             ])
@@ -89,6 +93,7 @@ pub fn endpoints() -> Vec<Endpoint> {
                 "mode",
                 "dates",
                 "compare_at",
+                "markets",
                 "update_prices",
                 "pictures",
                 "name",

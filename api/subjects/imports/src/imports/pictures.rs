@@ -164,7 +164,7 @@ fn created(
 }
 
 /// Downloads a picture, and returns its hash or the reason why there is none.
-async fn download(
+pub(super) async fn download(
     writer: &ImportWriter,
     servers: &PictureServers,
     [product, at]: [u64; 2],

@@ -1,15 +1,15 @@
 //! Limits, bundles, safety stock and names of new SKUs. They are written directly after the products, when all
-//! components exist.
+//! components exist. Costs are written with their product.
 
 use agora_actors::{ReadView, block_in_place};
-use agora_api_base::{documents::json_text, response::problem::ApiResult};
+use agora_api_base::{documents::json_text, kinds::SkuCost, response::problem::ApiResult};
 use agora_domain::{
     Command, Uid,
     document::{DocumentBody, DocumentOperation, DocumentRequest},
     sku::QUANTITY_UNITS_MAX,
     stock::{BundleComponent, SafetyLevel, SafetyMode, SafetyPolicy, SkuPolicy},
 };
-use agora_files::{Catalogue, ImportedPolicy, ImportedSafety, RowIssue};
+use agora_files::{Catalogue, ImportedPolicy, ImportedProduct, ImportedSafety, RowIssue};
 
 use super::{
     levels::{ShopLocations, unknown},
@@ -39,7 +39,39 @@ pub async fn write(writer: &ImportWriter, catalogue: &Catalogue) -> Result<Vec<R
         if let Some(name) = &variant.sku_name {
             found.extend(writer.write("name", number, |view| plan_name(view, import, code, name)).await?.err());
         }
-        issues.extend(found.into_iter().map(|issue| issue.at(variant.row, variant.line).for_value("SKU", code)));
+        issues.extend(
+            found.into_iter().map(|issue| issue.at(variant.row, variant.line).for_value("SKU", code).into_warning()),
+        );
+    }
+    Ok(issues)
+}
+
+/// Writes the costs of a product's SKUs that have none, or of all if it `replaces`. Returns the problems.
+///
+/// # Errors
+/// [`StoppedImport`]
+pub async fn write_costs(
+    writer: &ImportWriter,
+    number: u64,
+    product: &ImportedProduct,
+    replaces: bool,
+) -> Result<Vec<RowIssue>, StoppedImport> {
+    let mut issues = Vec::new();
+    for (write, variant) in ((number << 32)..).zip(&product.variants) {
+        let Some(cost) = variant.cost else { continue };
+        let plan = |view: &ReadView| -> ApiResult<Result<StepPlan, RowIssue>> {
+            let Some(sku) = view.sku_by_code(&variant.sku_code)? else { return Ok(Ok(StepPlan::Nothing)) };
+            let id = SkuCost::id_of(sku.id);
+            let stored = view.content::<SkuCost>(id)?.and_then(|stored| stored.unit_cost);
+            let is_kept = stored.is_some_and(|stored| stored == cost.0 || !replaces);
+            Ok(Ok(if is_kept {
+                StepPlan::Nothing
+            } else {
+                put(id, &SkuCost { sku_id: sku.id, unit_cost: Some(cost.0) })
+            }))
+        };
+        let refusal = writer.write("cost", write, plan).await?.err();
+        issues.extend(refusal.map(|issue| issue.at(variant.row, variant.line).in_column("Cost").into_warning()));
     }
     Ok(issues)
 }
@@ -50,7 +82,7 @@ fn differs() -> RowIssue {
     RowIssue::warning("POLICY_DIFFERS", message)
 }
 
-fn put<T: DocumentBody>(id: Uid, content: &T) -> StepPlan {
+pub(super) fn put<T: DocumentBody>(id: Uid, content: &T) -> StepPlan {
     let operation = DocumentOperation::Put(json_text(content));
     let request = DocumentRequest { kind: T::KIND.number, id: Some(id), if_version: None, operation };
     StepPlan::Write(Box::new(Command::Document(request)), Done::Changed)

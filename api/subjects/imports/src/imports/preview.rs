@@ -12,13 +12,17 @@ use agora_api_base::{
     },
     shared::settings::settings_in,
 };
-use agora_domain::{Currency, catalogue::CompareAtKind};
+use agora_domain::{Currency, catalogue::CompareAtKind, people::Permission};
 use agora_files::{
-    AmountUnit, ColumnField, ColumnMap, DateOrder, DecimalMark, ImportAnswers, ReadFile, TableMode, TextEncoding,
+    AmountUnit, ColumnField, ColumnMap, DateOrder, DecimalMark, ImportAnswers, MarketCurrencies, ReadFile, TableMode,
+    TextEncoding,
 };
 use serde_json::Value;
 
-use super::{access, levels::ShopLocations, packed, price_lists, products, records::Records, tables};
+use super::{
+    access, levels::ShopLocations, omissions, packed, price_lists, products, records::Records,
+    settings::MissingSettings, tables,
+};
 
 /// Number of listed products, stock rows and price rows without the parameter `products`.
 const LISTED_DEFAULT: usize = 50;
@@ -43,8 +47,9 @@ pub(super) fn parameter(name: &str) -> Option<Value> {
         "dates" => about(one_of(&["dmy", "mdy"]), "Whether the day or the month comes first, if the preview asks."),
         "compare_at" => about(
             one_of(&["unknown", "prior", "recommended"]),
-            "The meaning of compare-at prices. A shop with `prior_price_days` hides `unknown` ones, the default.",
+            "The meaning of compare-at prices. A shop with `prior_price_days` hides `unknown` ones.",
         ),
+        "markets" => parameters::like("sweden=SEK,canada=CAD", "The currencies of the markets in a file of Shopify."),
         "products" => parameters::with_default(
             about(whole(0, LISTED_MAX as i64), "Maximum number of items in each list of the preview."),
             LISTED_DEFAULT,
@@ -83,6 +88,10 @@ pub fn answers(query: &Query<'_>) -> ApiResult<ImportAnswers> {
         mode: query.read("mode", "products, changes, customers, orders or tracking", read::<TableMode>)?.flatten(),
         dates: query.read("dates", "dmy or mdy", read::<DateOrder>)?.flatten(),
         compare_at: query.read("compare_at", "unknown, prior or recommended", kind)?.flatten(),
+        is_compare_at_unknown: query.get("compare_at").is_some_and(|text| text == "unknown"),
+        markets: query
+            .read("markets", "a list such as sweden=SEK", |text| text.parse::<MarketCurrencies>().ok())?
+            .unwrap_or_default(),
         ..ImportAnswers::default()
     })
 }
@@ -122,10 +131,12 @@ pub async fn preview(mut call: Call) -> ApiResult<Reply> {
     let file = packed::receive(&mut call).await?;
     let (shop, given, caller) = (call.api.shop.clone(), answers.clone(), call.caller);
     let rules = call.api.shop.rules()?;
+    let adds_settings = access::may_also(&call, Permission::SettingsWrite);
+    let adds_costs = access::may_also(&call, Permission::StockWrite);
     let read = file.read(&call.api, answers, move |packed, file| -> ApiResult<Contents> {
         let (mut file, _) = tables::complete(&shop, packed, file, given, update_prices)?;
         access::check_may_write(caller, file.kind)?;
-        file.catalogue.check_own_fields(&mut file.problems, &rules.fields);
+        MissingSettings::find(&mut file, &rules, adds_settings);
         if access::has_records(file.kind) {
             return Ok(Contents::Records(Box::new(file)));
         }
@@ -133,6 +144,7 @@ pub async fn preview(mut call: Call) -> ApiResult<Reply> {
         file.check_locations(|name| locations.problem(name));
         products::rehearse(&mut file, &rules);
         products::compare(&mut file, &shop.read_local()?)?;
+        omissions::report(&mut file, &shop.read_local()?, update_prices == Some(true), adds_costs)?;
         price_lists::rehearse(&mut file, &shop)?;
         serde_json::to_string(&file.report(listed)).map(Contents::Goods).map_err(Problem::storage)
     });

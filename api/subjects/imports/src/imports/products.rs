@@ -5,15 +5,11 @@
 use std::collections::HashMap;
 
 use agora_actors::{ReadView, ShopRules};
-use agora_api_base::{
-    documents::json_text,
-    request::body::parse,
-    response::{problem::ApiResult, warnings::NameCheck},
-};
+use agora_api_base::{documents::json_text, request::body::parse, response::problem::ApiResult};
 use agora_api_catalogue::product_bodies::ProductBody;
 use agora_domain::{
     AUDIT_LEVEL, Command, Sku, SkuId, Uid,
-    catalogue::{Product, ProductFields, RequestedSku, RequestedVariant, slug_of},
+    catalogue::{Product, ProductFields, ProductStatus, RequestedSku, RequestedVariant, slug_of},
     document::{DocumentBody, DocumentOperation, DocumentRequest, TERMS_LEVEL},
     fields::{FieldOwner, FieldValues, GivenValues, OwnFields},
     markdown::to_plain,
@@ -60,11 +56,6 @@ fn built_in_fields(product: &ImportedProduct, categories: &Categories) -> Result
     })
 }
 
-/// Reports the tax classes of a file that the shop does not have.
-pub fn check_tax_classes(file: &mut ReadFile, rules: &ShopRules) {
-    file.catalogue.check_tax_classes(&mut file.problems, |class| NameCheck::TaxClass.is_unknown(rules, class));
-}
-
 /// Adds to a preview the problems that its products would have in the import.
 pub fn rehearse(file: &mut ReadFile, rules: &ShopRules) {
     let categories = Categories::default();
@@ -75,7 +66,6 @@ pub fn rehearse(file: &mut ReadFile, rules: &ShopRules) {
         }
         Err(issue) => Some(issue.describe()),
     });
-    check_tax_classes(file, rules);
 }
 
 /// Adds to a preview what depends on the contents of the shop.
@@ -127,7 +117,12 @@ pub async fn write(
         Ok(mut fields) => {
             // Nodes of release 0.8 import such a file without these values.
             if writer.api.shop.cluster().journal().feature_level() < TERMS_LEVEL {
+                fields.seo_title = None;
+                fields.seo_description = None;
                 for variant in fields.variants.iter_mut().flatten() {
+                    if variant.gift_card.take().is_some() {
+                        fields.status = Some(ProductStatus::Draft);
+                    }
                     copy_comparisons(&RequestedVariant::of(variant.sku.clone()), variant);
                 }
             } else if !product.plain_field("/name").is_empty() {
@@ -155,6 +150,7 @@ pub async fn write(
         let written = writer.write("listing", number, |view| unlist(view, writer.import, &variant.sku_code)).await?;
         issues.extend(written.err().map(|issue| issue.at(variant.row, variant.line)));
     }
+    let issues = issues.into_iter().map(RowIssue::into_warning).collect();
     let done = done.map(|done| if has_booked && done == Done::Unchanged { Done::Changed } else { done });
     Ok((done.map_err(|issue| issue.at(product.row, product.line).for_value("", &product.title)), issues))
 }
@@ -222,7 +218,12 @@ fn plan(view: &ReadView, fields: &ProductFields, changes_prices: bool) -> ApiRes
         }
         _ => false,
     };
-    if owner.is_some() && variants.iter().all(is_unchanged) && !fields.has_own_fields() {
+    if owner.is_some()
+        && variants.iter().all(is_unchanged)
+        && !fields.has_own_fields()
+        && fields.seo_title.is_none()
+        && fields.seo_description.is_none()
+    {
         return Ok(Ok(StepPlan::Nothing));
     }
 
@@ -286,6 +287,8 @@ fn plan(view: &ReadView, fields: &ProductFields, changes_prices: bool) -> ApiRes
         options: fields.options.clone().filter(|_| gets_codes),
         variants: Some(requested),
         fields: new_values(&fields.fields, &before.fields),
+        seo_title: fields.seo_title.clone().filter(|_| before.seo_title.is_none()),
+        seo_description: fields.seo_description.clone().filter(|_| before.seo_description.is_none()),
         ..ProductFields::default()
     };
     if prices.is_empty() && change.clone().apply(Some(&before), || SkuId(Uid(0))).0 == before {

@@ -10,7 +10,9 @@ use agora_files::{Catalogue, FileReport, ReadFile, RecordOutcome, RowIssue};
 use parking_lot::Mutex;
 
 use super::{
-    customers, order_numbers,
+    customers,
+    issues::CodeExamples,
+    order_numbers,
     parcels::ParcelRows,
     past_orders,
     writer::{Done, ImportWriter, RowPlan, StepPlan, StepResult, StoppedImport},
@@ -93,9 +95,9 @@ impl Records {
             let plan = |view: &ReadView| customers::plan_disabling(view, customer, &self.rules).map(Ok);
             done = writer.write("status", at as u64, plan).await?.and(done);
         }
-        let with_fields = file.catalogue.customers.get(at).filter(|customer| !customer.field_cells.is_empty());
-        if let Some(customer) = with_fields.filter(|_| done.is_ok()) {
-            let plan = |view: &ReadView| customers::plan_fields(view, customer, &self.rules).map(Ok);
+        if let Some(customer) = file.catalogue.customers.get(at).filter(|_| done.is_ok()) {
+            let plan =
+                |view: &ReadView| customers::plan_fields(view, customer, &self.rules, Some(writer.import)).map(Ok);
             done = writer.write("fields", at as u64, plan).await?.and(done);
         }
         let warnings = warnings.into_inner().map_or_else(|| self.replayed_warnings(writer, file, at), Ok)?;
@@ -124,6 +126,7 @@ impl Records {
     pub fn preview<'a>(&self, view: &ReadView, file: &'a ReadFile, listed_max: usize) -> ApiResult<FileReport<'a>> {
         let mut report = file.report(listed_max);
         let mut issues = Vec::new();
+        let mut examples = CodeExamples::default();
         let (mut counts, mut warnings) = (ImportCounts::default(), file.problems.warnings);
         for at in 0..count(&file.catalogue) {
             let (plan, found) = self.plan(view, file, 0, at)?;
@@ -134,11 +137,13 @@ impl Records {
                 Err(_) => (RecordOutcome::Failed, &mut counts.failed),
             };
             *counted += 1;
-            let error = plan.err().filter(|_| file.problems.errors + counts.failed <= ISSUES_MAX);
-            let room = usize::try_from(ISSUES_MAX.saturating_sub(warnings)).unwrap_or_default();
             warnings += found.len() as u64;
-            let kept = error.into_iter().chain(found.into_iter().take(room));
-            issues.extend(kept.map(|issue| placed(&file.catalogue, at, issue)));
+            for issue in plan.err().into_iter().chain(found) {
+                let alike = if issue.is_error() { file.problems.errors + counts.failed } else { warnings };
+                if examples.admit(&issue) || alike <= ISSUES_MAX {
+                    issues.push(placed(&file.catalogue, at, issue));
+                }
+            }
             report.set_outcome(at, outcome);
         }
 

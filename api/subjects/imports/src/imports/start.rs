@@ -65,6 +65,10 @@ impl FilePlan {
                 dates: given.dates.map(|order| order.name().to_owned()),
                 time_zone: given.time_zone.clone().filter(|_| access::has_records(file.kind)),
                 compare_at: given.compare_at,
+                markets: Some(given.markets.to_string()).filter(|markets| !markets.is_empty()),
+                adds_settings: !file.catalogue.fields.is_empty()
+                    || file.catalogue.products().any(|product| product.tax_class.is_some()),
+                adds_costs: file.catalogue.variants().any(|variant| variant.cost.is_some()),
                 ..file.reading()
             },
             total: steps(&file.catalogue, pictures),
@@ -109,7 +113,9 @@ pub async fn start(mut call: Call) -> ApiResult<Reply> {
         Ok((FilePlan::of(&file, &given, pictures), table))
     });
     let (file, planned) = planned.await?;
-    let (plan, table) = planned?;
+    let (mut plan, table) = planned?;
+    plan.answers.adds_settings &= access::may_also(&call, Permission::SettingsWrite);
+    plan.answers.adds_costs &= access::may_also(&call, Permission::StockWrite);
     access::check_may_write(call.caller, plan.kind)?;
     if !plan.open.is_empty() {
         return Err(Problem::invalid_all(plan.open));

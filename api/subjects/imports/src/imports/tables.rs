@@ -4,18 +4,77 @@
 use agora_actors::{ReadView, Shop};
 use agora_api_base::response::problem::{ApiResult, Problem};
 use agora_domain::catalogue::{Import, ImportTable};
-use agora_files::{ImportAnswers, ReadFile, TableMode};
+use agora_files::{ColumnField, ImportAnswers, ProblemCode, QuestionId, ReadFile, Severity, TableMode};
 
-use super::{levels::ShopLocations, packed::PackedFile};
+use super::{access::has_records, levels::ShopLocations, packed::PackedFile};
 
 /// Number of the latest imports with the same header that are read.
 const EARLIER_MAX: usize = 20;
+/// Number of rows from which on a table is doubted if nine in ten of them fail.
+const DOUBTED_ROWS_MIN: u64 = 5;
 
-/// Completes a plain table that was read with `answers`. Returns it with what its import stores.
+/// Completes a file that was read with `answers`. Returns it with what its import stores of a plain table.
 ///
 /// # Errors
 /// 500 when the rows cannot be read.
 pub fn complete(
+    shop: &Shop,
+    packed: &PackedFile,
+    file: ReadFile,
+    answers: ImportAnswers,
+    update_prices: Option<bool>,
+) -> ApiResult<(ReadFile, Option<ImportTable>)> {
+    let may_have_own_currency = answers.currency.is_none();
+    let own_currency = answers.shop_currency;
+    let (mut file, table) = complete_table(shop, packed, file, answers, update_prices)?;
+    let view = shop.read_local()?;
+    find_shared_codes(&mut file, &view)?;
+
+    let has_other_signs = file.problems.count(ProblemCode::UnknownCurrency, Severity::Error) > 0;
+    if may_have_own_currency && file.terms.currency == own_currency && !has_other_signs && view.is_set_up()? {
+        file.accept(QuestionId::Currency);
+    }
+    if !may_wait(&view, update_prices)? && !has_records(file.kind) {
+        for id in [QuestionId::Markets, QuestionId::CompareAt, QuestionId::Dates] {
+            file.accept(id);
+        }
+    }
+    Ok((file, table))
+}
+
+/// Whether the import waits for the newer questions. Programs from before these cannot answer them.
+fn may_wait(view: &ReadView, update_prices: Option<bool>) -> ApiResult<bool> {
+    Ok(update_prices.is_none() && view.is_set_up()?)
+}
+
+/// Gives the rows of Shopify's inventory the endings that their SKUs have got in the import of the products.
+///
+/// # Errors
+/// 500 when the rows cannot be read.
+pub fn find_shared_codes(file: &mut ReadFile, view: &ReadView) -> ApiResult<()> {
+    let codes = std::mem::take(&mut file.catalogue.codes_with_ending);
+    for stock in &mut file.catalogue.stock {
+        if let Some(code) = codes.get(&stock.row)
+            && view.sku_by_code(code)?.is_some()
+        {
+            stock.sku_code.clone_from(code);
+        }
+    }
+    Ok(())
+}
+
+/// Whether so many rows fail that the table is probably of another kind.
+fn is_misread(view: &ReadView, file: &ReadFile) -> ApiResult<bool> {
+    let mut failed = file.problems.failed_rows.clone();
+    let has_titles =
+        file.table.iter().flat_map(|table| &table.columns).any(|column| column.field == ColumnField::Title);
+    for stock in file.catalogue.stock.iter().filter(|_| has_titles) {
+        failed.extend(view.sku_by_code(&stock.sku_code)?.is_none().then_some(stock.row));
+    }
+    Ok(file.rows >= DOUBTED_ROWS_MIN && 10 * failed.len() as u64 >= 9 * file.rows)
+}
+
+fn complete_table(
     shop: &Shop,
     packed: &PackedFile,
     mut file: ReadFile,
@@ -40,7 +99,7 @@ pub fn complete(
     let stored = ImportTable {
         header: format!("{header:x}"),
         file: packed.hash.to_hex().to_string(),
-        map: answers.map.is_some().then(|| table.map().to_string()),
+        map: answers.map.is_some().then(|| table.settled_map().to_string()),
         mode: table.mode.name().to_owned(),
     };
     let has_both_modes = table.mode == TableMode::Products && table.allows(TableMode::Changes);
@@ -51,13 +110,13 @@ pub fn complete(
         file.ask_for_locations(|name| locations.adds_up(name));
         file.ask_for_location_column(|name| locations.is_one_of_several(name));
     }
-    // Programs from before these questions cannot answer them.
-    let may_wait = update_prices.is_none() && view.is_set_up()?;
+    let may_wait = may_wait(&view, update_prices)?;
     if !may_wait {
         file.accept_usual_columns();
     }
     let update_prices = update_prices.unwrap_or(false);
-    if answers.mode.is_none() && has_both_modes && !is_repeated && has_unused_values(&view, &file, update_prices)? {
+    let may_ask = answers.mode.is_none() && !is_repeated;
+    if may_ask && (is_misread(&view, &file)? || has_both_modes && has_unused_values(&view, &file, update_prices)?) {
         file.ask_for_mode(may_wait);
     }
     Ok((file, Some(stored)))

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
-use agora_actors::{JobResult, block_in_place};
+use agora_actors::{JobResult, ReadView, block_in_place};
 use agora_api_base::{
     documents::{
         json_text,
@@ -19,24 +19,28 @@ use agora_domain::{
     people::{Actor, Origin, Requester},
 };
 use agora_files::{
-    Catalogue, ImportAnswers, ImportKind, ImportedPrice, ImportedPriceList, ReadFile, RowIssue, StockTarget,
+    Catalogue, ImportAnswers, ImportKind, ImportedPrice, ImportedPriceList, QuestionId, ReadFile, RowIssue, StockTarget,
 };
 use futures_util::{StreamExt, stream::FuturesOrdered};
+use parking_lot::Mutex;
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
 
 use crate::imports::{
     access,
     categories::Categories,
-    issues::IssueLog,
+    issues::{IssueLog, RowErrors},
     levels::{self, ShopLocations},
+    omissions,
     pace::Pace,
     parts::{part_ids, stored_file},
     pictures::{self, PictureServers},
-    policies,
+    policies, presentation,
     price_lists::{self, PriceRules},
     products,
     records::{self, Records},
-    writer::{Done, ImportWriter, StepResult, StoppedImport},
+    settings::MissingSettings,
+    tables,
+    writer::{Done, ImportWriter, StepPlan, StepResult, StoppedImport},
 };
 
 /// Interval at which the leader searches for new imports.
@@ -124,7 +128,7 @@ async fn work(api: &ApiState, id: Uid, import: Import) -> Result<(), StoppedImpo
     }
     writer.is_resumed |= import.done > 0;
     let mut progress = ImportProgress::after(&import, IssueLog::resume(&writer, import.done).await?);
-    let result = match load(api, &import).await {
+    let result = match load(&writer, &import).await {
         // Steps are known by their numbers, so others would be skipped in place of those that were done.
         Ok(file) if writer.is_resumed && block_in_place(|| steps(&file.catalogue, import.pictures)) != import.total => {
             let message = "the import was begun by a release that reads the file differently: start it again";
@@ -149,8 +153,9 @@ async fn work(api: &ApiState, id: Uid, import: Import) -> Result<(), StoppedImpo
     writer.remove_parts(file).await
 }
 
-/// Reads the file of an import again, with the same answers.
-async fn load(api: &ApiState, import: &Import) -> Result<ReadFile, StoppedImport> {
+/// Reads the file of an import again, with the same answers, and adds the settings that it needs.
+async fn load(writer: &ImportWriter, import: &Import) -> Result<ReadFile, StoppedImport> {
+    let api = &writer.api;
     let unreadable = || StoppedImport::Failed("the answers of the import cannot be read: start it again".to_owned());
     let mut answers = answers_of(import).ok_or_else(unreadable)?;
     answers.has_prior_prices = api.shop.rules()?.consumer.prior_price_days.is_some();
@@ -159,8 +164,15 @@ async fn load(api: &ApiState, import: &Import) -> Result<ReadFile, StoppedImport
     match file.into_contents(api, answers).await {
         Ok(mut file) => {
             let rules = api.shop.rules()?;
-            block_in_place(|| products::check_tax_classes(&mut file, &rules));
-            block_in_place(|| file.catalogue.check_own_fields(&mut file.problems, &rules.fields));
+            file.accept_usual_columns();
+            file.accept(QuestionId::Markets);
+            let missing = block_in_place(|| -> ApiResult<MissingSettings> {
+                let view = api.shop.read_local()?;
+                tables::find_shared_codes(&mut file, &view)?;
+                omissions::report(&mut file, &view, import.update_prices, import.answers.adds_costs)?;
+                Ok(MissingSettings::find(&mut file, &rules, import.answers.adds_settings))
+            })?;
+            missing.add(writer).await?;
             Ok(file)
         }
         Err(problem) if problem.code == Code::Internal => Err(problem.into()),
@@ -181,6 +193,8 @@ pub fn answers_of(import: &Import) -> Option<ImportAnswers> {
         dates: reading.dates.as_deref().map(str::parse).transpose().ok()?,
         compare_at: reading.compare_at,
         has_prior_prices: false,
+        is_compare_at_unknown: true,
+        markets: reading.markets.as_deref().unwrap_or_default().parse().ok()?,
         shop_currency: None,
         time_zone: reading.time_zone.clone(),
     })
@@ -194,13 +208,14 @@ async fn steps_of(
     import: &Import,
 ) -> Result<(), StoppedImport> {
     if progress.done == 0 {
-        file.problems.kept.iter().for_each(|problem| progress.issues.add_problem(problem));
+        file.problems.listed().iter().for_each(|issue| progress.issues.add_issue(issue));
         (progress.errors, progress.warnings) = (file.problems.errors, file.problems.warnings);
     }
     let is_over = progress.done >= file.catalogue.products.len().max(1) as u64;
     let categories = if is_over { Categories::default() } else { Categories::make(writer, &file.catalogue).await? };
     let records = Records::prepare(&writer.api, file, writer.requester.actor.to_string()).await?;
     let locations = ShopLocations::of(&writer.api.shop)?;
+    let failed = RowErrors::of(&writer.api.shop.read_local()?, writer.import)?;
     let contents = block_in_place(|| Contents {
         file,
         records,
@@ -212,6 +227,8 @@ async fn steps_of(
         pictured: if import.pictures { pictured(&file.catalogue).collect() } else { Vec::new() },
         servers: PictureServers::default(),
         changes_prices: import.update_prices,
+        adds_costs: import.answers.adds_costs,
+        failed_rows: Mutex::new(failed.0.into_keys().collect()),
     });
     let total = contents.total();
     let (mut next, mut is_open, mut pending) = (progress.done, true, FuturesOrdered::new());
@@ -220,11 +237,13 @@ async fn steps_of(
     reports.tick().await;
     let products = file.catalogue.products.len() as u64;
     // No report is stored between the last product and the policies.
-    let mut has_policies = progress.done >= products;
+    let mut has_policies = is_over;
     loop {
         // The products are on sale already, also those of a cancelled import.
         if !has_policies && pending.is_empty() && (next >= products || !is_open) {
             progress.add_issues(&policies::write(writer, &file.catalogue).await?);
+            let servers = (import.pictures && is_open).then_some(&contents.servers);
+            progress.add_issues(&presentation::write(writer, &file.catalogue, &contents.categories, servers).await?);
             has_policies = true;
         }
         // Stock and prices may be those of SKUs that the products before them create.
@@ -269,6 +288,9 @@ struct Contents<'a> {
     pictured: Vec<usize>,
     servers: PictureServers,
     changes_prices: bool,
+    adds_costs: bool,
+    /// Includes the rows whose stock was refused, so that their prices stay too.
+    failed_rows: Mutex<BTreeSet<u64>>,
 }
 
 impl Contents<'_> {
@@ -316,6 +338,28 @@ impl Contents<'_> {
         self.place(number).0
     }
 
+    async fn write_stock(
+        &self,
+        writer: &ImportWriter,
+        number: u64,
+        target: &StockTarget<'_>,
+    ) -> Result<StepResult, StoppedImport> {
+        let first = target.first;
+        let place = |issue: RowIssue| issue.at(first.row, first.line).for_value("SKU", &first.sku_code);
+        for row in &target.rows {
+            let Ok(at) = self.prices.binary_search_by_key(&row.row, |price| price.row) else { continue };
+            if let Some(issue) = levels::refused_price(&writer.api.shop.read_local()?, self.prices[at])? {
+                return Ok((Err(place(issue)), Vec::new()));
+            }
+        }
+
+        if self.locations.are_named_by(target) {
+            return levels::write_by_location(writer, number, target, &self.locations).await;
+        }
+        let done = writer.write("stock", number, |view| levels::stock(view, target)).await?;
+        Ok((done.map_err(place), Vec::new()))
+    }
+
     async fn step(&self, writer: &ImportWriter, number: u64) -> Result<StepResult, StoppedImport> {
         let done = match self.place(number) {
             (Subject::Record, at) => return self.records.write(writer, self.file, at).await,
@@ -336,19 +380,27 @@ impl Contents<'_> {
             (Subject::Product, at) => {
                 let product = &self.file.catalogue.products[at].unpack();
                 let known = (&self.categories, &self.locations);
-                return products::write(writer, number, product, known, self.changes_prices).await;
+                let (done, mut issues) = products::write(writer, number, product, known, self.changes_prices).await?;
+                if self.adds_costs && done.is_ok() {
+                    issues.extend(policies::write_costs(writer, number, product, self.changes_prices).await?);
+                }
+                return Ok((done, issues));
             }
             (Subject::Stock, at) => {
-                let (target, row) = (&self.stock[at], self.stock[at].first);
-                if self.locations.are_named_by(target) {
-                    return levels::write_by_location(writer, number, target, &self.locations).await;
-                }
-                let done = writer.write("stock", number, |view| levels::stock(view, target)).await?;
-                done.map_err(|issue| issue.at(row.row, row.line).for_value("SKU", &row.sku_code))
+                let (done, issues) = self.write_stock(writer, number, &self.stock[at]).await?;
+                self.failed_rows.lock().extend(done.as_ref().err().into_iter().chain(&issues).map(|issue| issue.row));
+                return Ok((done, issues));
             }
             (Subject::Price, at) => {
                 let row = self.prices[at];
-                let done = writer.write("price", number, |view| levels::price(view, row)).await?;
+                let has_failed = self.failed_rows.lock().contains(&row.row);
+                let plan = |view: &ReadView| match levels::price(view, row) {
+                    Ok(Ok(StepPlan::Write(..))) if has_failed => {
+                        Ok(Err(RowIssue::of("ROW_FAILED", "the row has another error: its price stays")))
+                    }
+                    plan => plan,
+                };
+                let done = writer.write("price", number, plan).await?;
                 done.map_err(|issue| issue.at(row.row, row.line).for_value("SKU", &row.sku_code))
             }
         };

@@ -99,7 +99,7 @@ fn order_cells(order: &PastOrder) -> Vec<String> {
         amount(order, order.shipping_minor),
         amount(order, order.tax_minor),
         amount(order, order.total_minor),
-        amount(order, order.refunded_minor),
+        refund(order),
         order.coupon_codes.join(SEPARATOR),
         order.shipping_method.clone(),
         order.payment_method.clone(),
@@ -145,4 +145,10 @@ pub async fn export(call: &Call, filter: PastOrderFilter) -> ApiResult<Reply> {
         }
     })
     .await
+}
+
+/// Returns an empty cell for a cancelled order whose refund is not known.
+fn refund(order: &PastOrder) -> String {
+    let is_unknown = order.cancelled && order.refunded_minor == 0 && !order.payment_kept;
+    if is_unknown { String::new() } else { amount(order, order.refunded_minor) }
 }
