@@ -34,6 +34,18 @@ const goods = () => [
   ['pictures', t('Addresses of pictures')],
   ['product', t('Key that the variants of a product share')],
   ['option', t('Option, such as size or colour')],
+  ['cost', t('Cost per unit')],
+  ['compare_at', t('Compare at')],
+  ['content', t('Net quantity, such as 250 g')],
+  ['content_base', t('Quantity for the unit price')],
+  ['seo_title', t('Title in search results')],
+  ['seo_description', t('Text in search results')],
+  ['picture_texts', t('Descriptions of pictures')],
+  ['counts_stock', t('Stock is counted')],
+  ['in_stock', t('In stock or sold out')],
+  ['backorders', t('Backorders allowed')],
+  ['taxable', t('Tax is charged')],
+  ['tax_class', t('Tax class')],
 ];
 
 /** @param {string} kind @param {string} title @returns {Fields} */
@@ -110,6 +122,10 @@ function aboutMode(mode) {
       fields: [
         ['marketing', t('Marketing by e-mail')],
         ['sms_marketing', t('Marketing by SMS')],
+        ['status', t('Active')],
+        ['blocked', t('Disabled')],
+        ['level', t('Level')],
+        ['tax_exempt', t('Exempt from tax')],
         ['tags', t('Tags')],
         ...person(),
       ],
@@ -159,7 +175,7 @@ export function TableColumns({ table, questions, busy, onAnswer }) {
           label=${t('What the table does')}
           value=${mode ? '' : table.mode}
           disabled=${busy}
-          help=${mode && isGoods && t('The shop has some of these SKUs already, with another stock or price.')}
+          help=${mode && t('The table can be read in several ways. Only a table of changes sets the stock of existing SKUs.')}
           onInput=${(/** @type {string} */ value) => value && choose(value)}
           options=${[
             ...(mode ? [['', t('Choose…')]] : []),

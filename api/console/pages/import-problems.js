@@ -21,6 +21,7 @@ const causes = () => ({
   CODE_CHANGED: t('The code is too long or has several lines.'),
   CODE_DAMAGED: t('A spreadsheet may have rounded this code.'),
   COLUMN_MATTERS: t('The column is not imported, but may change what prices, stock, status or consent mean. Check them.'),
+  COLUMN_SKIPPED: t('This column is left out because of the chosen options, or a missing permission.'),
   CONSENT_WITHDRAWN: t('The customer has withdrawn the consent to marketing.'),
   CURRENCY_MISMATCH: t('The price is in another currency than the existing one.'),
   CUSTOMER_DIFFERS: t('The shop has this customer already, and keeps its own values.'),
@@ -45,7 +46,7 @@ const causes = () => ({
   ENDED: t('The sale has ended already.'),
   FILE_LEFT_OUT: t('Only the table in the archive is imported.'),
   FURTHER_PARCEL: t('An earlier row ships the whole order. This number is in the note of that shipment.'),
-  GIFT_CARD: t('Buyers of a gift card would get no code, so the product becomes a draft.'),
+  GIFT_CARD: t('It is sold as a gift card. Also import the cards that buyers have already.'),
   HIDDEN_CELLS: t('Hidden rows and columns are imported too.'),
   INVALID_AMOUNT: t('This is not a valid price.'),
   INVALID_DATE: t('Write days as 2026-12-31, with the end after the start.'),
@@ -64,6 +65,7 @@ const causes = () => ({
   MISSING_CURRENCY: t('The price has no currency. Choose one for the import.'),
   MISSING_PRICE: t('The variant has no price.'),
   MISSING_SKU: t('The row has no SKU.'),
+  MISSING_STOCK: t('The file lacks quantities. These variants are sold out until you import Shopify’s inventory file.'),
   MISSING_TITLE: t('The product has no title.'),
   MISSING_VALUE: t('A required value is missing.'),
   MISSING_VARIANTS: t(
@@ -91,6 +93,9 @@ const causes = () => ({
   ),
   PRICE_CONDITION: t('The column is not imported. The prices apply at once, to all quantities and customers.'),
   ROUNDED_BY_FORMAT: t('Cells in this column show rounded numbers. Only those with more than two decimals are imported rounded.'),
+  ROW_FAILED: t('The row has another error.'),
+  SETTING_ADDED: t('The shop gets this own field or tax-free class.'),
+  SETTING_MISSING: t('The import cannot add this field. If buyers must fill it in, the product becomes a draft.'),
   SEVERAL_LOCATIONS: t('The SKU is at several locations. Count each location.'),
   SEVERAL_PARCELS: t('The order needs several parcels. Ship it on its page.'),
   SHEET_JOINED: t('The rows of this sheet or file are imported.'),
@@ -100,6 +105,7 @@ const causes = () => ({
     'The SKU has received units at another location, so these are not booked. Transfer them, or import a table with SKU, location and stock.',
   ),
   STORE_VIEW_PRICE: t('This store view has another price. Only customers of the level with its name get it.'),
+  TAX_EXEMPT: t('This customer pays no tax. Add the certificate on the customer’s page.'),
   TEXT_DAMAGED: t('Some characters cannot be read. Choose another encoding.'),
   TEXT_TOO_LONG: t('The text is too long.'),
   TIER_PRICES: t('These tier prices are left out. Import Magento’s export “Advanced Pricing”, or add them to a price list.'),
@@ -118,6 +124,7 @@ const causes = () => ({
   UNKNOWN_SKU: t('There is no such SKU.'),
   UNKNOWN_TAX_CLASS: t('The shop has no tax class of this name. Add it before you sell the product.'),
   UNKNOWN_WORD: t('This word is not known.'),
+  VALUES_KEPT: t('Existing SKUs keep their values. To set them, import a table of changes.'),
   WALLET_NOT_CREDITED: t(
     'An import credits no money. This is the sum of the wallets in the file. Credit what is missing with “Change wallet” on each customer’s page.',
   ),
@@ -143,6 +150,7 @@ const effects = () => ({
 /** These are about a file, a sheet or a column, so no effect on one row is named. */
 const OF_MANY_ROWS = [
   'COLUMN_MATTERS',
+  'COLUMN_SKIPPED',
   'FILE_LEFT_OUT',
   'LIST_PAUSED',
   'MISSING_VARIANTS',
@@ -168,6 +176,11 @@ const WITH_EFFECT = [
   'OLDER_STATUS',
   'ORDER_CONTINUED',
   'POLICY_DIFFERS',
+  'MISSING_STOCK',
+  'SETTING_ADDED',
+  'SETTING_MISSING',
+  'TAX_EXEMPT',
+  'VALUES_KEPT',
   'STOCK_ELSEWHERE',
   'STORE_VIEW_PRICE',
   'TIER_PRICES',
@@ -262,6 +275,7 @@ function IssueRows({ issues, starts }) {
           <button type="button" class="btn" data-size="s" aria-expanded=${isOpen} onClick=${() => setOpen(!isOpen)}>
             ${t('{n} more of this kind', { n: issues.length - 1 })}
           </button>
+          ${Number(issue.count) > BRIEF_MAX && html`<span class="tiny dim"> ${t('{n} in the whole file', { n: issue.count })}</span>`}
         `}
       </td>
     </tr>
@@ -270,7 +284,7 @@ function IssueRows({ issues, starts }) {
 
 /** The first of `count` problems. @param {{ issues: Issue[], count: number, shownMax?: number }} props */
 export function Issues({ issues, count, shownMax = BRIEF_MAX }) {
-  const starts = issues.filter(issue => issue.code === 'SHEET_JOINED');
+  const starts = issues.filter(issue => issue.code === 'SHEET_JOINED').sort((one, other) => one.row - other.row);
   const shown = issues.slice(0, shownMax);
   return html`
     <${Card}

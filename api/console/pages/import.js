@@ -397,12 +397,14 @@ function Contents({ file, preview, answers, busy, onAnswer }) {
         <div class="grid-2">
           ${questions.map(question => html`
             <${Select}
-              key=${question.id}
-              label=${say(question)}
-              value=${question.is_open && !answers[question.id] ? '' : (question.answer ?? '')}
+              key=${question.id + marketOf(question)}
+              label=${marketOf(question) ? `${t('Currency')} · ${marketOf(question)}` : say(question)}
+              value=${question.is_open && (marketOf(question) || !answers[question.id]) ? '' : (question.answer ?? '')}
               disabled=${busy}
               help=${question.options.find(option => option.value === question.answer)?.preview}
-              onInput=${(/** @type {string} */ value) => value && onAnswer({ [question.id]: value })}
+              onInput=${(/** @type {string} */ value) =>
+                value && onAnswer({ [question.id]: answerTo(question, value, questions) })
+              }
               options=${[
                 ...(question.is_open ? [['', t('Choose…')]] : []),
                 ...question.options.map(option => [
@@ -549,6 +551,17 @@ const Levels = ({ title = t('Preview'), label = t('SKU'), name, count, rows }) =
     </div>
   <//>
 `;
+
+/** @typedef {import('../types').ImportQuestion} Question */
+
+/** The name of the market that a question is about, or an empty text. @param {Question} question */
+const marketOf = ({ id, options }) => (id === 'markets' ? options[0].label.replace(/: \w+$/, '') : '');
+
+/** The questions about all markets share one parameter. @param {Question} question @param {string} value @param {Question[]} all */
+function answerTo(question, value, all) {
+  const others = all.filter(other => other !== question && other.id === question.id && !other.is_open);
+  return [...others.map(other => other.answer), value].join(',');
+}
 
 /** @param {{ value: string, label: string }} option */
 const answerText = ({ value, label }) =>

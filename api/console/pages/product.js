@@ -24,6 +24,7 @@ import { check, nameOf, newVariant, requested, saveSkus, shown } from './product
 import { BuyerInformation } from './product/duties.js';
 import { kept } from './product/matrix.js';
 import { PastPrices } from './product/past.js';
+import { SearchListing } from './product/search-listing.js';
 import { Variants } from './product/variants.js';
 import { StockRefusal } from './stock/refusal.js';
 
@@ -173,6 +174,7 @@ function Edit({ product, stock }) {
           <${Variants} editor=${editor} skus=${skus} paid=${product.sale_prices} />
           <${OwnFieldsCard} on="product" field=${editor.field} />
           <${BuyerInformation} editor=${editor} />
+          <${SearchListing} editor=${editor} />
         </fieldset>
         <aside class="stack">
           <fieldset class="stack bare" disabled=${locked}>

@@ -502,6 +502,29 @@ test('the columns of an unknown table are assigned by hand', async () => {
   assert.equal((await api('GET', `/skus/by-code/FRAME-${run}`)).price.amount, 8525);
 });
 
+test('each market of an import gets its currency, and the product keeps its title for search engines', async () => {
+  await open('/import');
+  const buffer = Buffer.from(
+    `Handle,Title,Variant Price,Price / Sweden,Price / Japan,SEO Title\nring-${run},Ring ${run},80,949,12000,Silver\n`,
+  );
+  await page.setInputFiles('input[type=file]', { name: 'markets.csv', mimeType: 'text/csv', buffer });
+  await page.getByLabel('Currency · Sweden').selectOption('sweden=SEK');
+  await page.getByRole('cell', { name: /SEK/ }).waitFor();
+  await page.getByLabel('Currency · Japan').selectOption('japan=JPY');
+  await page.getByRole('cell', { name: /JPY/ }).waitFor();
+  await page.getByRole('button', { name: 'Import 1 product' }).click();
+  await page.locator('h1 + .badge').getByText('Completed').waitFor();
+  assert.equal((await api('GET', '/imports?limit=1')).data[0].answers.markets, 'japan=JPY,sweden=SEK');
+
+  await open(`/products/${(await api('GET', `/products/ring-${run}`)).id}`);
+  assert.equal(await page.getByLabel('Title in search results').inputValue(), 'Silver');
+  await page.getByRole('button', { name: 'Change the code' }).click();
+  await page.getByLabel('New code').fill(`RING-${run}`);
+  await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
+  await page.getByRole('dialog').waitFor({ state: 'hidden' });
+  assert.equal((await api('GET', `/skus/by-code/ring-${run}`)).sku_code, `RING-${run}`);
+});
+
 test('an import explains problems in Chinese, and writes sale prices to a price list', async () => {
   await page.evaluate(() => localStorage.setItem('agora.lang', 'zh-CN'));
   await page.reload();

@@ -79,6 +79,8 @@ export const otherFields = () => ({
   fields: t('Own fields'),
   manufacturer_id: t('Manufacturer'),
   safety_warnings: t('Safety warnings'),
+  seo_title: t('Title in search results'),
+  seo_description: t('Text in search results'),
   withdrawal_exception: t('Exception from withdrawal'),
   batch: t('Coupon batch'),
   batch_id: t('Coupon batch'),

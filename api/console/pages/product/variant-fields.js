@@ -9,6 +9,7 @@ import { bind } from '../../components/form.js';
 import { Count, Minor, Moment, Optional } from '../../components/inputs.js';
 import { FieldValues, useOwnFields } from '../../components/own-fields.js';
 import { DismissPrior } from './duties.js';
+import { ChangeCode } from '../sku/code.js';
 import { levelTone } from '../stock/levels.js';
 
 /**
@@ -164,7 +165,10 @@ export function VariantForm({ children, ...props }) {
       <${Paid} ...${props} />
       ${of.counts_stock && html`<${StockFields} ...${props} />`}
       ${of.needs_shipping && html`<${WeightFields} ...${props} />`}
-      <${Text} ...${field('code', t('SKU'))} readonly=${!!of.sku_id} placeholder=${of.sku_id ? '' : t('automatic')} />
+      <div class="stack">
+        <${Text} ...${field('code', t('SKU'))} readonly=${!!of.sku_id} placeholder=${of.sku_id ? '' : t('automatic')} />
+        ${of.sku_id && html`<${ChangeCode} id=${of.sku_id} code=${of.code} />`}
+      </div>
       <${Text} ...${field('barcode', t('Barcode'))} />
       <${ComparisonFields} ...${props} />
       <${OwnValues} ...${props} />
