@@ -12,6 +12,7 @@ use agora_apply::{
 };
 use agora_domain::{
     Account, AccountId, AccountKind, Answer, Change, Claim, Entity, Kind, Order, OrderId, OrderStatus, Sku, SkuId, Uid,
+    buyers::Customer,
     claim::SKU_CODES,
     fact::{EntryFact, Fact},
     ledger::LedgerRow,
@@ -279,6 +280,11 @@ impl ReadView {
     /// # Errors
     /// Storage errors.
     pub fn skus(&self, after: Option<SkuId>, limit: usize) -> Result<RowPage<Sku>> {
+        self.entities(Kind::Sku, after.map(|id| id.0.0), limit, &|sku: &Sku| Ok(!sku.terms.is_discarded()))
+    }
+
+    /// Like [`Self::skus`], with the discarded ones.
+    pub(crate) fn sku_rows(&self, after: Option<SkuId>, limit: usize) -> Result<RowPage<Sku>> {
         self.entities(Kind::Sku, after.map(|id| id.0.0), limit, &|_: &Sku| Ok(true))
     }
 
@@ -296,7 +302,10 @@ impl ReadView {
     /// # Errors
     /// Storage errors.
     pub fn accounts(&self, after: Option<AccountId>, limit: usize) -> Result<RowPage<Account>> {
-        let is_listed = |account: &Account| -> Result<bool> { Ok(account.kind != AccountKind::GiftCard) };
+        let is_listed = |account: &Account| -> Result<bool> {
+            Ok(account.kind != AccountKind::GiftCard
+                && self.content::<Customer>(account.id.0)?.is_none_or(|customer| !customer.discarded))
+        };
         self.entities(Kind::Account, after.map(|id| id.0.0), limit, &is_listed)
     }
 

@@ -217,6 +217,8 @@ pub enum Command {
         command: Box<Self>,
         answers: crate::pricing::RateAnswers,
     },
+    /// Discards a SKU that has no product and no orders.
+    DiscardSku(SkuId),
     /// Gives a SKU another code. Its former codes still lead to it.
     RecodeSku {
         sku: SkuId,
@@ -303,7 +305,7 @@ impl Command {
             Self::Documents(requests) => requests.iter().map(required_level).fold(AUDIT_LEVEL, u32::max),
             Self::ListSku { .. } | Self::Annotate { .. } | Self::Team(_) | Self::AgentStock(_) => AUDIT_LEVEL,
             Self::Annotated { command, .. } | Self::Billed { command, .. } => command.required_level().max(AUDIT_LEVEL),
-            Self::RecodeSku { .. } => TERMS_LEVEL,
+            Self::DiscardSku(_) | Self::RecodeSku { .. } => TERMS_LEVEL,
             Self::Rated { .. } => crate::document::TERMS_LEVEL,
             Self::Extended { command, .. } => command.required_level().max(TERMS_LEVEL),
             // These can be decided at the first level, see [`Self::at_level`].
@@ -361,6 +363,7 @@ impl Command {
             | Self::Shipment(_)
             | Self::Aftersale(_)
             | Self::ListSku { .. }
+            | Self::DiscardSku(_)
             | Self::RecodeSku { .. }
             | Self::Reversal(_)
             | Self::Documents(_)

@@ -33,6 +33,7 @@ impl Inspected for Sku {
             SkuCommand::Allocate(_) => "ALLOCATE",
             SkuCommand::Move(_) => "MOVE",
             SkuCommand::Count(_) => "COUNT",
+            SkuCommand::Discard => "DISCARD",
             SkuCommand::Recode(_) => "RECODE",
         })
     }

@@ -102,7 +102,11 @@ async fn change_product(
     id: Uid,
     holds_skus: bool,
 ) -> FlowResult<ProductResult> {
-    let (product, version) = read::<Product>(checkout, id).await?;
+    let (product, version) = match read::<Product>(checkout, id).await {
+        // Its import was undone since the selection.
+        Err(Halt::Refuse(..)) => return Ok(ProductResult::Unchanged),
+        found => found?,
+    };
     let skus = ReadView::of(checkout.rows.as_ref())?.skus_of(&product)?;
     let failure = |refusal| Ok(ProductResult::Failed(BulkFailure::new(id, product.title.clone(), refusal)));
     let rules = checkout.applied_rules()?;

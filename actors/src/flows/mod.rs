@@ -21,6 +21,7 @@ mod buyers;
 mod categories;
 mod coupon_claims;
 mod coupons;
+mod discards;
 mod document_grants;
 mod documents;
 mod field_corrections;
@@ -183,6 +184,7 @@ async fn flow(checkout: &Checkout<'_>, command: &Command, round: Round) -> FlowR
             Box::pin(products::list_sku(checkout, *sku, command, *listed)).await
         }
         Command::RecodeSku { sku, code } => Box::pin(sku_codes::change(checkout, *sku, code)).await,
+        Command::DiscardSku(sku) => Box::pin(discards::sku(checkout, *sku)).await,
         Command::AdjustStock { sku, delta, reason } => {
             let command = SkuCommand::Move(SkuEvent::Adjusted { delta: *delta, reason: reason.clone() });
             stock::one_sku(checkout, *sku, command, Outcome::Stocks(vec![*sku])).await
@@ -236,6 +238,11 @@ async fn flow(checkout: &Checkout<'_>, command: &Command, round: Round) -> FlowR
         }
         Command::Document(request) if request.kind == Commission::KIND.number => {
             Box::pin(agents::commissions::request(checkout, request)).await
+        }
+        Command::Document(request)
+            if request.kind == Product::KIND.number && request.operation == DocumentOperation::Remove =>
+        {
+            Box::pin(discards::product(checkout, request)).await
         }
         Command::Document(request) if request.kind == Product::KIND.number => {
             products::request(checkout, request).await

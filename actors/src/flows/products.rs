@@ -103,7 +103,11 @@ pub(super) async fn change(
     }
     let refuse = |refusal: CodedRefusal| Halt::Refuse(refusal.into(), checkout.rows.applied());
     fields.check_values(before.as_ref()).map_err(refuse)?;
-    let (mut after, skus) = fields.apply(before.as_ref(), || SkuId(new_id()));
+    let restored = match &request.operation {
+        DocumentOperation::Put(content) => Some(Product::parse(content).map_err(|error| failed(error.to_string()))?),
+        _ => None,
+    };
+    let (mut after, skus) = fields.apply(restored.as_ref().or(before.as_ref()), || SkuId(new_id()));
     let sales = changed_sales(checkout, &sales, &skus)?;
     after.matched_category_ids = categories::matched(checkout, id, &after, &skus, &sales)?;
     let has_new_slug = after.slug.is_empty();
@@ -259,7 +263,7 @@ async fn change_skus(
 
 /// Refuses to remove a variant that orders wait for. Without a policy, only the variant tells later
 /// purchases to leave them their units.
-async fn check_not_awaited(checkout: &Checkout<'_>, before: &Product, after: &Product) -> FlowResult<()> {
+pub(super) async fn check_not_awaited(checkout: &Checkout<'_>, before: &Product, after: &Product) -> FlowResult<()> {
     let backordered = before.variants.iter().filter(|variant| variant.can_backorder.is_some());
     let mut removed: Vec<SkuId> = backordered.map(|variant| variant.sku_id).collect();
     removed.retain(|sku| after.variants.iter().all(|variant| variant.sku_id != *sku));

@@ -46,6 +46,11 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &ShipmentRequest) 
             };
             change(checkout, *shipment, action).await
         }
+        ShipmentRequest::RemoveNumber { shipment, carrier } => {
+            // With a service, the parcel would get a waybill.
+            let tracking = Tracking::new(carrier.clone(), None, &[], checkout.now_ms);
+            change(checkout, *shipment, ShipmentAction::Correct(tracking)).await
+        }
         // An addition that was left behind does not void the parcel that has left.
         ShipmentRequest::Track { shipment, report: report @ TrackingReport::Voided { .. } } => {
             track(checkout, *shipment, report.clone()).await

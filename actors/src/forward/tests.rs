@@ -81,6 +81,7 @@ fn commands() -> Vec<Command> {
         document(Some(DOCUMENT), Some(300), DocumentOperation::Remove),
         document(Some(DOCUMENT), None, DocumentOperation::ProcessDue { at_ms: AT.time_ms }),
         Command::ListSku { sku: SKU, expected_version: 2, price: None, name: None, sellable: None, listed: true },
+        Command::DiscardSku(SKU),
         Command::RecodeSku { sku: SKU, code: "TEA".to_owned() },
     ]
 }

@@ -17,7 +17,7 @@ use agora_apply::{
 use agora_domain::{
     AccountEvent, AccountId, Change, DocumentEvent, Money, Order, OrderId, SkuEvent, SkuTerms, Uid,
     document::{DocumentBody, state::parse_body},
-    fact::FactEvent,
+    fact::{Fact, FactEvent},
     people::{Actor, Origin},
 };
 use agora_storage::{Error, Keyspace, Result, key};
@@ -247,6 +247,22 @@ impl ReadView {
     /// Storage errors, and a content that cannot be parsed.
     pub fn content_written_at<T: DocumentBody>(&self, id: Uid, index: u64) -> Result<Option<T>> {
         parsed(id, self.content_at(id, index, u64::MAX, &mut 0)?)
+    }
+
+    /// Returns the content of a document, or the terms of a SKU, before and after the event at a place.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn states_around(&self, id: Uid, (index, sub): (u64, u32)) -> Result<[EarlierState; 2]> {
+        let missing = || Error::corrupt(format!("the feed has no change of {id} at {index}.{sub}"));
+        let Fact { version, change, stock, .. } = self.fact(index, sub)?;
+        let (_, first) = self.end_of(AuditList::Object(id), index, (index, sub), true)?.ok_or_else(missing)?;
+
+        let event = AuditEvent { event: FactEvent { version, change, stock }, before: EarlierState::Nothing };
+        let after = state_after(&event);
+        let mut record = AuditRecord { index, sub: first, time_ms: 0, trace: 0, origin: None, events: vec![event] };
+        self.add_earlier_states(&mut record, &mut 0)?;
+        Ok([record.events.remove(0).before, after])
     }
 
     /// `later` has the rows of the document's list after the time in question.

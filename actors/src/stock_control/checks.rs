@@ -140,7 +140,7 @@ impl StockScan<'_> {
     async fn skus(&self, books: &mut StockBooks) -> WorkResult {
         let mut after = None;
         loop {
-            let page = self.worker.read(&self.view, move |view| view.skus(after, PAGE_MAX)).await?;
+            let page = self.worker.read(&self.view, move |view| view.sku_rows(after, PAGE_MAX)).await?;
             let Some(last) = page.items.last() else { return Ok(()) };
             after = Some(last.id);
             page.items.iter().for_each(|sku| books.add_row(sku));

@@ -138,6 +138,9 @@ impl CustomerTable {
     /// Adds the content of a [`Customer`] to its account.
     pub(crate) fn write(&mut self, id: Uid, body: &str) {
         let Ok(customer) = parse_body::<Customer>(id, body) else { return };
+        if customer.discarded {
+            self.customers.remove(id.0);
+        }
         self.change(AccountId(id), |entry| {
             if let Some(name) = customer.name {
                 entry.name = name;

@@ -174,6 +174,9 @@ impl Default for SkuTable {
 
 impl SkuTable {
     pub(crate) fn load(&mut self, sku: &Sku) {
+        if sku.terms.is_discarded() {
+            return;
+        }
         let mut entry = SkuEntry::new(SkuTerms::clone(&sku.terms), sku.updated_ms);
         (entry.on_hand_units, entry.reserved_units) = (sku.on_hand_units, sku.reserved_units);
         (entry.version, entry.stock_version) = (sku.version, sku.stock_version);
@@ -185,6 +188,9 @@ impl SkuTable {
     pub(crate) fn fold(&mut self, id: SkuId, event: &SkuEvent, item: &FeedItem) -> [u64; 2] {
         if let SkuEvent::Created { terms, .. } = event {
             self.skus.insert(id.0.0, SkuEntry::new(SkuTerms::clone(terms), item.time_ms));
+        }
+        if matches!(event, SkuEvent::Changed { terms } if terms.is_discarded()) {
+            self.skus.remove(id.0.0);
         }
         let units = self.skus.change(id.0.0, |entry| {
             let before = entry.available_units();

@@ -64,6 +64,8 @@ export async function catalogue(tour, picture) {
   ids.import_id = (await tour.call('startImport', undefined, upload)).id;
   await tour.until('getImport', one => one.status === 'COMPLETED');
   tour.describe('cancelImport', { response: { ...tour.examples.startImport.response, status: 'CANCELLED' } });
+  await tour.call('previewImportUndo');
+  await tour.call('undoImport');
 }
 
 /** @param {Recorder} tour */

@@ -116,6 +116,7 @@ mod themes;
 mod tracking;
 mod transfers;
 mod uncharged;
+mod undo;
 mod unused_pictures;
 mod variants;
 mod wallet_credits;

@@ -157,6 +157,18 @@ async fn the_crossed_out_price_is_the_lowest_of_the_thirty_days_before_the_reduc
     assert!(!is_stalled_in(bench, DAY_MS));
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn an_undone_price_is_no_reduction_and_a_low_one_still_counts() {
+    let bench = &Bench::start().await;
+    bench.change_consumer_rules(json!({"prior_price_days": 30})).await;
+    product(bench, "cup", 1_000, json!({})).await;
+    product(bench, "pot", 9_000, json!({})).await;
+    bench.undo(&undo::change_all(bench, json!({"price": {"to_minor": 5_000}})).await).await;
+
+    set_prices(bench, "pot", 9_000, Some(4_000)).await;
+    check(bench, &[("cup", 1_000, None), ("pot", 4_000, Some(5_000))]).await;
+}
+
 fn is_stalled_in(bench: &Bench, ms: i64) -> bool {
     let shop = &bench.state.shop;
     PriorPrices::are_stalled(&shop.read_local().unwrap(), shop.wall_ms() + ms).is_ok_and(|is_stalled| is_stalled)

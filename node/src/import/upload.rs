@@ -120,6 +120,12 @@ pub async fn upload(
     }
     file.skip_unknown_skus(|code| !unknown.contains(code));
 
+    if [products, stock, prices, records].iter().any(|part| part.created + part.changed > 0) {
+        stderr::say(&format!(
+            "to take it back, choose Undo under Import in the console, or POST /api/v2/imports/{id}/undo"
+        ));
+    }
+
     let result = Uploaded {
         products_created: products.created,
         products_changed: products.changed,

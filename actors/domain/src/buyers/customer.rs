@@ -179,6 +179,9 @@ pub struct Customer {
     /// When the erasure of the personal data was requested.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub erased_at: Option<Timestamp>,
+    /// True if the import that created the customer was undone; otherwise absent. No list has the account.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub discarded: bool,
     /// The places in which the customer pays no tax.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tax_exemptions: Vec<TaxExemption>,
@@ -281,6 +284,10 @@ pub enum CustomerAction {
     Erase {
         at: Timestamp,
     },
+    /// [`Self::Erase`] for a customer who was imported by mistake.
+    Discard {
+        at: Timestamp,
+    },
     /// Only the flows of agents send this, because they keep the agent in step.
     SetAgents {
         agent_id: Option<DocumentId<Agent>>,
@@ -339,6 +346,7 @@ impl Customer {
             tags: Vec::new(),
             note: String::new(),
             erased_at: None,
+            discarded: false,
             tax_exemptions: Vec::new(),
             fields: FieldValues::new(),
         }
@@ -627,6 +635,8 @@ impl DocumentBody for Customer {
             ("set_email", AUDIT_LEVEL),
             ("erase", AUDIT_LEVEL),
             ("erased_at", AUDIT_LEVEL),
+            ("discard", TERMS_LEVEL),
+            ("discarded", TERMS_LEVEL),
             ("tax_exemptions", TERMS_LEVEL),
             ("manage/tax_exemptions", TERMS_LEVEL),
             ("fields", TERMS_LEVEL),
@@ -655,12 +665,16 @@ impl DocumentBody for Customer {
         "new_email",
         "former_guests",
         "revoked_index",
+        "discarded",
     ];
     type Action = CustomerAction;
 
     fn perform(mut self, action: CustomerAction) -> Result<(Self, &'static str), CodedRefusal> {
         match action {
             CustomerAction::SetAgents { agent_id, referrer_id } => self = Self { agent_id, referrer_id, ..self },
+            CustomerAction::Discard { at } => {
+                return Self { discarded: true, ..self }.perform(CustomerAction::Erase { at });
+            }
             CustomerAction::Erase { at } => {
                 let erased = Self {
                     registration: self.registration,
@@ -671,6 +685,7 @@ impl DocumentBody for Customer {
                     sign_in_epoch: self.sign_in_epoch,
                     revoked_index: self.revoked_index,
                     erased_at: self.erased_at.or(Some(at)),
+                    discarded: self.discarded,
                     ..Self::of_account(self.account_id)
                 };
                 return Ok((erased.signed_out(), "erased"));

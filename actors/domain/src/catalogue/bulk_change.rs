@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::{import_part::ImportPart, product::Product, product_edit::ProductEdit};
+use super::{import_part::ImportPart, job_undo::JobUndo, product::Product, product_edit::ProductEdit};
 use crate::{
     document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, ListKey, TERMS_LEVEL},
     id::Uid,
@@ -105,6 +105,9 @@ pub struct BulkChange {
     pub error: Option<String>,
     /// [`ImportPart::owner`] of the selection.
     pub parts: String,
+    /// The progress of taking it back. Absent unless that was requested.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub undo: Option<JobUndo>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -114,6 +117,7 @@ pub enum BulkAction {
     Advance(BulkResults),
     Cancel,
     Fail(String),
+    Undo(JobUndo),
 }
 
 impl BulkChange {
@@ -129,7 +133,7 @@ impl BulkChange {
             expires_at: Timestamp::clamped(now_ms.saturating_add(PARTS_LIFETIME_MS)),
         };
         let (status, total, results) = (BulkStatus::Running, products.len(), BulkResults::default());
-        let bulk = Self { change, status, total, results, error: None, parts: owner.to_string() };
+        let bulk = Self { change, status, total, results, error: None, parts: owner.to_string(), undo: None };
         (bulk, (0..).zip(products.chunks(PART_IDS)).map(part).collect())
     }
 
@@ -150,21 +154,20 @@ impl DocumentBody for BulkChange {
         name: "bulk_change",
         id_prefix: "blk_",
         event_prefix: "catalog.bulk_change",
-        event_verbs: &["created", "progressed", "completed", "cancelled", "failed"],
+        event_verbs: &["created", "progressed", "completed", "cancelled", "failed", "undone"],
         read_permission: Permission::CatalogRead,
         audit_topic: AuditTopic::Catalog,
         level: AUDIT_LEVEL,
-        additions: &[("change/manufacturer_id", TERMS_LEVEL)],
+        additions: &[("change/manufacturer_id", TERMS_LEVEL), ("undo", TERMS_LEVEL)],
         personal_data: None,
     };
     const SECRETS: &'static [&'static str] = &["parts"];
     type Action = BulkAction;
 
     fn perform(self, action: BulkAction) -> Result<(Self, &'static str), CodedRefusal> {
-        if self.status != BulkStatus::Running {
-            return Ok((self, "progressed"));
-        }
         Ok(match action {
+            BulkAction::Undo(undo) => (Self { undo: Some(undo.or_further(self.undo)), ..self }, undo.verb()),
+            _ if self.status != BulkStatus::Running => (self, "progressed"),
             BulkAction::Advance(results) if results.done() < self.total => (Self { results, ..self }, "progressed"),
             BulkAction::Advance(results) => (Self { results, status: BulkStatus::Completed, ..self }, "completed"),
             BulkAction::Cancel => (Self { status: BulkStatus::Cancelled, ..self }, "cancelled"),
@@ -173,6 +176,7 @@ impl DocumentBody for BulkChange {
     }
 
     fn list_keys(&self) -> Vec<ListKey> {
-        [ListKey::ALL].into_iter().chain((self.status == BulkStatus::Running).then_some(Self::RUNNING)).collect()
+        let running = (self.status == BulkStatus::Running).then_some(Self::RUNNING);
+        [ListKey::ALL].into_iter().chain(running).chain(self.undo.as_ref().and_then(JobUndo::list_key)).collect()
     }
 }

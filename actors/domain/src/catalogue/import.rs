@@ -5,7 +5,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::product::CompareAtKind;
+use super::{job_undo::JobUndo, product::CompareAtKind};
 use crate::{
     document::{
         AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, ListKey, ListLimit, RefusalCode, TERMS_LEVEL,
@@ -197,6 +197,9 @@ pub struct Import {
     pub took_ms: u64,
     /// Why it has failed as a whole; otherwise null.
     pub error: Option<String>,
+    /// The progress of taking it back. Absent unless that was requested.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub undo: Option<JobUndo>,
 }
 
 /// How far an import is.
@@ -220,6 +223,7 @@ pub enum ImportAction {
     Report(Box<ImportReport>),
     /// Stops the import. What was imported stays.
     Cancel,
+    Undo(JobUndo),
 }
 
 impl Import {
@@ -240,7 +244,7 @@ impl DocumentBody for Import {
         name: "import",
         id_prefix: "imp_",
         event_prefix: "catalog.import",
-        event_verbs: &["created", "progressed", "completed", "failed", "cancelled"],
+        event_verbs: &["created", "progressed", "completed", "failed", "cancelled", "undone"],
         read_permission: Permission::CatalogRead,
         audit_topic: AuditTopic::Catalog,
         level: IMPORTS_LEVEL,
@@ -249,6 +253,7 @@ impl DocumentBody for Import {
             ("kind=CUSTOMERS", AUDIT_LEVEL),
             ("kind=ORDERS", AUDIT_LEVEL),
             ("kind=TRACKING", AUDIT_LEVEL),
+            ("undo", TERMS_LEVEL),
             ("answers/compare_at", TERMS_LEVEL),
             ("answers/markets", TERMS_LEVEL),
             ("answers/adds_settings", TERMS_LEVEL),
@@ -272,6 +277,9 @@ impl DocumentBody for Import {
                 let detail = format!("the import is {status} and cannot be cancelled any more");
                 return Err(CodedRefusal::new(RefusalCode::InvalidTransition, detail, &details));
             }
+            ImportAction::Undo(undo) => {
+                return Ok((Self { undo: Some(undo.or_further(self.undo)), ..self }, undo.verb()));
+            }
             ImportAction::Report(report) => report,
         };
         // Two nodes can work on the same import for a moment, when the leader changes. They do the
@@ -293,8 +301,11 @@ impl DocumentBody for Import {
 
     fn list_keys(&self) -> Vec<ListKey> {
         let open = self.status.is_open().then_some(Self::OPEN);
-        let header = self.table.as_ref().and_then(|table| u128::from_str_radix(&table.header, 16).ok());
-        [ListKey::ALL].into_iter().chain(open).chain(header.map(Self::with_header)).collect()
+        let undoing = self.undo.as_ref().and_then(JobUndo::list_key);
+        // The assignment of the columns may have been the mistake.
+        let table = self.table.as_ref().filter(|_| self.undo.is_none());
+        let header = table.and_then(|table| u128::from_str_radix(&table.header, 16).ok());
+        [ListKey::ALL].into_iter().chain(open).chain(undoing).chain(header.map(Self::with_header)).collect()
     }
 }
 
@@ -334,6 +345,7 @@ mod tests {
             warnings: 0,
             took_ms: 0,
             error: None,
+            undo: None,
         }
     }
 

@@ -5,6 +5,7 @@ mod category;
 mod handling;
 mod import;
 mod import_part;
+mod job_undo;
 mod manufacturer;
 mod measure;
 mod picture;
@@ -28,6 +29,7 @@ pub use import::{
     Import, ImportAction, ImportCounts, ImportReading, ImportReport, ImportResults, ImportStatus, ImportTable,
 };
 pub use import_part::ImportPart;
+pub use job_undo::{JobUndo, UndoStatus};
 pub use manufacturer::{Manufacturer, ResponsiblePerson};
 pub use measure::ContentMeasure;
 pub use picture::ProductPicture;

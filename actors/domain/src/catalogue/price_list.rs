@@ -79,7 +79,7 @@ impl DocumentBody for PriceList {
         name: "price_list",
         id_prefix: "prl_",
         event_prefix: "catalog.price_list",
-        event_verbs: &["created", "changed"],
+        event_verbs: &["created", "changed", "deleted"],
         read_permission: Permission::CatalogRead,
         audit_topic: AuditTopic::Prices,
         level: DOCUMENTS_LEVEL,

@@ -346,7 +346,7 @@ impl DocumentBody for Product {
         name: "product",
         id_prefix: "prd_",
         event_prefix: "catalog.product",
-        event_verbs: &["created", "changed", "published", "archived"],
+        event_verbs: &["created", "changed", "published", "archived", "deleted"],
         read_permission: Permission::CatalogRead,
         audit_topic: AuditTopic::Catalog,
         level: DOCUMENTS_LEVEL,

@@ -231,9 +231,10 @@ impl ProductFields {
                 };
                 Ok(Self { status: Some(status), ..Self::default() })
             }
-            // Its SKUs and orders would name a product that does not exist.
-            DocumentOperation::Put(_) | DocumentOperation::Remove | DocumentOperation::ProcessDue { .. } => {
-                Err("a product cannot be removed".to_owned())
+            // It has the whole content, which names only existing SKUs.
+            DocumentOperation::Put(_) => Ok(Self::default()),
+            DocumentOperation::Remove | DocumentOperation::ProcessDue { .. } => {
+                Err("the operation sets no fields of a product".to_owned())
             }
         }
     }

@@ -20,6 +20,7 @@ pub enum ShipmentRequest {
     Correct { shipment: Uid, carrier: CarrierCode, tracking_no: TrackingNo },
     Track { shipment: Uid, report: TrackingReport },
     CreateWith { shipment: NewShipment, additions: Vec<OrderId> },
+    RemoveNumber { shipment: Uid, carrier: CarrierCode },
 }
 
 impl ShipmentRequest {
@@ -27,7 +28,7 @@ impl ShipmentRequest {
         match self {
             Self::Create(_) | Self::Correct { .. } => FULFILMENT_LEVEL,
             Self::Track { report, .. } => report.required_level(),
-            Self::CreateWith { .. } => TERMS_LEVEL,
+            Self::CreateWith { .. } | Self::RemoveNumber { .. } => TERMS_LEVEL,
         }
     }
 }

@@ -44,6 +44,8 @@ pub enum SkuCommand {
     /// have the reserved or expected units that it moves: the SKU knows only their sums.
     Move(SkuEvent),
     Count(Box<StockCount>),
+    /// Takes the SKU off sale permanently, and removes its code.
+    Discard,
     Recode(String),
 }
 

@@ -27,9 +27,14 @@ pub(super) fn decide(sku: &Sku, command: &SkuCommand) -> SkuDecision {
             event.movement().iter().map(|movement| check_movement(sku, movement).map(|()| event.clone())).collect()
         }
         SkuCommand::Count(request) => count(sku, request),
+        _ if sku.terms.is_discarded() => Err(SkuRefusal::NotFound),
         SkuCommand::Recode(code) if *code == sku.terms.code => Ok(Vec::new()),
         SkuCommand::Recode(code) => {
             let terms = SkuTerms { code: code.clone(), ..SkuTerms::clone(&sku.terms) };
+            Ok(vec![SkuEvent::Changed { terms: Arc::new(terms) }])
+        }
+        SkuCommand::Discard => {
+            let terms = SkuTerms { code: String::new(), sellable: false, ..SkuTerms::clone(&sku.terms) };
             Ok(vec![SkuEvent::Changed { terms: Arc::new(terms) }])
         }
         SkuCommand::Change { expected_version, price, name, sellable }

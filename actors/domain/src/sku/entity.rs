@@ -30,9 +30,11 @@ impl Entity for Sku {
     fn commutes(command: &SkuCommand) -> bool {
         match command {
             SkuCommand::Use | SkuCommand::Reserve { .. } | SkuCommand::Allocate(_) | SkuCommand::Move(_) => true,
-            SkuCommand::Change { .. } | SkuCommand::Revise { .. } | SkuCommand::Count(_) | SkuCommand::Recode(_) => {
-                false
-            }
+            SkuCommand::Change { .. }
+            | SkuCommand::Revise { .. }
+            | SkuCommand::Count(_)
+            | SkuCommand::Discard
+            | SkuCommand::Recode(_) => false,
         }
     }
 

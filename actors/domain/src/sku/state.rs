@@ -25,6 +25,13 @@ pub struct SkuTerms {
     pub sellable: bool,
 }
 
+impl SkuTerms {
+    /// Whether the import that created the SKU was undone. Its row stays for its movements, but no list has it.
+    pub fn is_discarded(&self) -> bool {
+        self.code.is_empty()
+    }
+}
+
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Sku {
     pub id: SkuId,

@@ -70,7 +70,7 @@ impl DocumentBody for SkuPolicy {
         name: "sku_policy",
         id_prefix: "pol_",
         event_prefix: "catalog.sku_policy",
-        event_verbs: &["created", "changed"],
+        event_verbs: &["created", "changed", "deleted"],
         read_permission: Permission::CatalogRead,
         audit_topic: AuditTopic::Prices,
         level: SELLING_LEVEL,

@@ -118,7 +118,7 @@ impl DocumentBody for SafetyPolicy {
         name: "safety_policy",
         id_prefix: "saf_",
         event_prefix: "inventory.safety_policy",
-        event_verbs: &["created", "changed", "calculated"],
+        event_verbs: &["created", "changed", "calculated", "deleted"],
         read_permission: Permission::StockRead,
         audit_topic: AuditTopic::Stock,
         level: FULFILMENT_LEVEL,

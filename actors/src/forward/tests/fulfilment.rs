@@ -126,6 +126,7 @@ fn shipments() -> impl Iterator<Item = ShipmentRequest> {
         ShipmentRequest::Correct { shipment: DOCUMENT, carrier: carrier(), tracking_no: tracking_no() },
         ShipmentRequest::Create(shipment.clone()),
         ShipmentRequest::CreateWith { shipment, additions: vec![ORDER] },
+        ShipmentRequest::RemoveNumber { shipment: DOCUMENT, carrier: carrier() },
     ])
 }
 

@@ -37,7 +37,7 @@ impl DocumentBody for SkuCost {
         name: "sku_cost",
         id_prefix: "cst_",
         event_prefix: "inventory.sku_cost",
-        event_verbs: &["created", "changed"],
+        event_verbs: &["created", "changed", "deleted"],
         read_permission: Permission::StockRead,
         audit_topic: AuditTopic::Stock,
         level: AUDIT_LEVEL,

@@ -96,6 +96,7 @@ enum Request<'a> {
     AgentStock(&'a AgentStockRequest),
     Billed { command: Box<Self>, details: &'a BillingDetails },
     Extended { command: Box<Self>, extras: &'a [Arc<PurchaseExtras>] },
+    DiscardSku(SkuId),
     RecodeSku(SkuId, &'a str),
 }
 
@@ -199,6 +200,7 @@ impl<'a> From<&'a Command> for Request<'a> {
             Command::Extended { command, extras } => {
                 Self::Extended { command: Box::new(Self::from(&**command)), extras }
             }
+            Command::DiscardSku(sku) => Self::DiscardSku(*sku),
             Command::RecodeSku { sku, code } => Self::RecodeSku(*sku, code),
             Command::Team(request) => Self::Team(request),
             Command::Refund(request) => Self::Refund(request),

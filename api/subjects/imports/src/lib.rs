@@ -7,6 +7,7 @@ mod imports;
 mod jobs;
 mod postcode_rates;
 mod redirects;
+mod undo;
 
 use agora_api_base::{
     endpoint::Endpoint,
@@ -27,5 +28,6 @@ const CHAPTER: Chapter = Chapter {
 };
 
 fn endpoints() -> Vec<Endpoint> {
-    [imports::endpoints(), exports::endpoints(), redirects::endpoints(), postcode_rates::endpoints()].concat()
+    [imports::endpoints(), undo::endpoints(), exports::endpoints(), redirects::endpoints(), postcode_rates::endpoints()]
+        .concat()
 }

@@ -77,7 +77,8 @@ async fn step(api: &ApiState) -> ApiResult<bool> {
 async fn perform(api: &ApiState, requester: Requester, id: Uid, action: &BulkAction) -> ApiResult<Answer> {
     let (kind, operation) = (BulkChange::KIND.number, DocumentOperation::Perform(json_text(action)));
     let command = Command::Document(DocumentRequest { kind, id: Some(id), if_version: None, operation });
-    let request = WriteRequest { requester, ..write_once(api, command) };
+    // An undo finds the changes by their trace.
+    let request = WriteRequest { requester, trace: id.0, ..write_once(api, command) };
     // Orders have priority when too many writes are pending.
     api.shop.admit(|| request.key.hash)?;
     Ok(api.shop.submit(request, Instant::now() + STEP_TIMEOUT).await?.answer)

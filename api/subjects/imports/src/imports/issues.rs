@@ -19,7 +19,7 @@ use agora_api_base::{
         reply::Reply,
     },
 };
-use agora_domain::{Uid, catalogue::Import, document::DocumentBody, id::PrefixedId};
+use agora_domain::{Command, Uid, catalogue::Import, document::DocumentBody, id::PrefixedId};
 use agora_files::{EXAMPLES_MAX, Problems, RowIssue};
 use serde_json::Value;
 
@@ -109,7 +109,8 @@ impl IssueLog {
     pub async fn store(&mut self, writer: &ImportWriter, done: u64) -> Result<(), StoppedImport> {
         let kept_ms = if writer.has_records { OF_RECORDS_KEPT_MS } else { KEPT_MS };
         for data in chunks(std::mem::take(&mut self.pending), PART_BYTES) {
-            let request = write_once(&writer.api, new_part(&writer.api, writer.import, done, data, kept_ms));
+            let part = new_part(&writer.api, writer.import, done, data, kept_ms);
+            let request = write_once(&writer.api, Command::Document(part));
             let written = writer.submit(request.key, request.command).await?;
             accepted(written?)?;
         }

@@ -14,7 +14,7 @@ use agora_files::{ImportedPrice, ImportedProduct, ImportedStock, RowIssue, Stock
 use super::writer::{Done, ImportWriter, StepPlan, StoppedImport};
 
 /// Reason of the stock movements.
-const REASON: &str = "import";
+pub const REASON: &str = "import";
 const NO_LOCATION: &str = "not the code or the name of exactly one location of the shop: its stock is left out. Add the \
                            location, and import the file again";
 

@@ -49,12 +49,12 @@ pub fn file_owner(key: u128, hash: &blake3::Hash) -> u128 {
     truncated(hasher.update(&key.to_be_bytes()).update(hash.as_bytes()))
 }
 
-/// Returns the command that stores a part for some time.
-pub fn new_part(api: &ApiState, owner: Uid, number: u64, data: String, kept_ms: i64) -> Command {
+/// Returns the request that stores a part for some time.
+pub fn new_part(api: &ApiState, owner: Uid, number: u64, data: String, kept_ms: i64) -> DocumentRequest {
     let expires_at = Timestamp::clamped(api.shop.wall_ms() + kept_ms);
     let part = ImportPart { owner: owner.to_string(), number, data, expires_at };
     let operation = DocumentOperation::Create(json_text(&part));
-    Command::Document(DocumentRequest { kind: ImportPart::KIND.number, id: None, if_version: None, operation })
+    DocumentRequest { kind: ImportPart::KIND.number, id: None, if_version: None, operation }
 }
 
 /// Stores a file. If this is repeated with the same owner, nothing is stored twice.
@@ -73,7 +73,7 @@ pub async fn store_file(
     let parts = (0..packed.len().div_ceil(PART_BYTES)).map(|at| async move {
         let (start, number) = (at * PART_BYTES, at as u64);
         let bytes = &packed[start..packed.len().min(start + PART_BYTES)];
-        let command = new_part(api, owner, number, STANDARD_NO_PAD.encode(bytes), kept_ms);
+        let command = Command::Document(new_part(api, owner, number, STANDARD_NO_PAD.encode(bytes), kept_ms));
         // The time at which the part expires differs when a request is repeated, so it is not part of
         // the fingerprint. The owner stands for the content.
         let key = KeyRef { hash: step_key(owner, "file", [number, 0]), fingerprint: owner.0 };

@@ -154,6 +154,7 @@ pub async fn start(mut call: Call) -> ApiResult<Reply> {
         warnings: 0,
         took_ms: 0,
         error: None,
+        undo: None,
     };
     // Receiving and storing the file have time limits of their own.
     call.deadline = Instant::now() + Duration::from_millis(call.api.config.request_timeout_ms);

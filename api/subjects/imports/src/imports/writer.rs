@@ -93,6 +93,7 @@ impl From<WriteError> for StoppedImport {
 
 pub struct ImportWriter {
     pub api: ApiState,
+    /// It is also the trace of all writes, by which an undo finds them.
     pub import: Uid,
     /// The sender of the file, to whom the changes of the shop are attributed.
     pub requester: Requester,
@@ -175,8 +176,7 @@ impl ImportWriter {
             let sent = Instant::now();
             let error = match self.admit(key.hash) {
                 Ok(()) => {
-                    let request =
-                        WriteRequest { key, trace: self.api.new_trace(), command: command.clone(), requester };
+                    let request = WriteRequest { key, trace: self.import.0, command: command.clone(), requester };
                     match self.api.shop.submit(request, sent + WRITE_TIMEOUT).await {
                         Ok(written) => {
                             self.pace.record(sent.elapsed());

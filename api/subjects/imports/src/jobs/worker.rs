@@ -59,16 +59,23 @@ async fn work_on_imports(api: ApiState) -> JobResult {
     let mut unreadable = BTreeSet::new();
     loop {
         sleep(SEARCH_INTERVAL).await;
-        let result = match next(&api, &mut unreadable) {
-            Ok(Some((id, import))) => work(&api, id, import).await,
-            Ok(None) => continue,
-            Err(problem) => Err(StoppedImport::from(problem)),
-        };
+        let result = work_on_next(&api, &mut unreadable).await;
         if let Err(StoppedImport::Paused(reason) | StoppedImport::Failed(reason)) = result {
             tracing::info!(event = "import_paused", reason, "an import pauses; its next attempt continues it");
             sleep(PAUSE).await;
         }
     }
+}
+
+/// An undo comes first, because the next import may be the corrected file.
+async fn work_on_next(api: &ApiState, unreadable: &mut BTreeSet<Uid>) -> Result<(), StoppedImport> {
+    let waiting = next(api, unreadable)?;
+    if crate::undo::work_on_next(api).await? {
+        return Ok(());
+    }
+
+    let Some((id, import)) = waiting else { return Ok(()) };
+    work(api, id, import).await
 }
 
 /// Returns the oldest import that has not ended. One that this release cannot read
