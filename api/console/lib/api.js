@@ -116,7 +116,7 @@ async function exchange({ method, path, query, body, headers }, signal) {
 /** @param {string} path @param {Record<string, any>} [query] @param {AbortSignal} [signal] */
 export const get = (path, query = {}, signal) => exchange({ method: 'GET', path, query, headers: afterWrite() }, signal);
 
-/** Sends a POST that changes nothing, such as a quote. @param {string} path @param {object} body @param {AbortSignal} signal */
+/** Sends a POST that changes nothing, such as a quote. @param {string} path @param {object} body @param {AbortSignal} [signal] */
 export const calculate = (path, body, signal, query = {}) =>
   exchange({ method: 'POST', path, query, body, headers: { ...afterWrite(), 'Content-Type': 'application/json' } }, signal);
 

@@ -20,6 +20,7 @@ export const pages = [
   ['/aftersales/revocations', () => import('../pages/aftersales/revocations.js')],
   ['/aftersales', () => import('../pages/aftersales.js')],
   ['/products', () => import('../pages/products.js')],
+  ['/products/changes', () => import('../pages/products/bulk-history.js')],
   ['/products/:id', () => import('../pages/product.js')],
   ['/pictures', () => import('../pages/pictures.js')],
   ['/import', () => import('../pages/import.js')],

@@ -16,6 +16,7 @@ import { Card, Figure, Meter, Page, UnloadedCard } from '../components/page.js';
 import { Banner, Empty, Fault, Reason } from '../components/state.js';
 import { DataTable } from '../components/table.js';
 import { toast } from '../components/toast.js';
+import { UndoButton, UndoProgress, undoStatus } from '../components/undo.js';
 import { TableColumns } from './import-columns.js';
 import { formatName } from './import-formats.js';
 import { Issues, StoredIssues } from './import-problems.js';
@@ -47,13 +48,14 @@ export default function ImportPage() {
 
 /** What a status is called, with the tone and the shape of its badge. @param {{ of: Import }} props */
 function Status({ of }) {
-  const [label, tone, glyph] = /** @type {Record<string, [string, string, any]>} */ ({
+  const own = /** @type {Record<string, [string, string, any]>} */ ({
     WAITING: [t('Waiting'), '', 'wait'],
     RUNNING: [t('Running'), 'info', 'half'],
     COMPLETED: of.errors ? [t('Completed with errors'), 'warn', 'alert'] : [t('Completed'), 'good', 'full'],
     FAILED: [t('Failed'), 'bad', 'alert'],
     CANCELLED: [t('Cancelled'), '', 'stop'],
   })[of.status];
+  const [label, tone, glyph] = of.undo ? undoStatus(of.undo) : own;
   return html`
     <${Badge} tone=${tone} glyph=${glyph}>
       ${label}
@@ -267,6 +269,7 @@ function Progress({ id }) {
               ${t('Save failed rows')}
             </button>
           `}
+          ${!open && mayImport(one.kind) && html`<${UndoButton} path=${`/imports/${id}`} job=${one} />`}
           ${!open && html`
             <a class="btn" href=${href(records?.path ?? (one.kind === 'PRODUCTS' ? '/products' : '/stock'))}>
               ${records?.show ?? (one.kind === 'PRODUCTS' ? t('Show products') : t('Show stock'))}
@@ -276,6 +279,21 @@ function Progress({ id }) {
       }>
       <${Reason} of=${problem} />
       ${error ? html`<${UnloadedCard} error=${error} />` : !one && html`<${UnloadedCard} />`}
+      ${one?.undo && seesRows && html`
+        <section class="card card-body bare import-run" aria-live="polite">
+          <${UndoProgress} path=${`/imports/${id}`} undo=${one.undo} />
+          ${one.undo.status === 'COMPLETED' && mayImport(one.kind) && html`
+            <div class="btn-row">
+              <a
+                class="btn"
+                data-kind="main"
+                href=${href('/import', one.kind === 'TRACKING' ? { mode: 'tracking' } : { kind: one.kind })}>
+                ${t('Import the corrected file')}
+              </a>
+            </div>
+          `}
+        </section>
+      `}
       ${one && html`
         <section class="card card-body bare import-run" aria-live="polite">
           <div class="line small">
@@ -300,7 +318,9 @@ function Progress({ id }) {
             note=${one.errors ? t('these rows are left out') : t('none')}
           />
         </div>
-        ${!open && one.results.products.created > 0 && html`<${DraftsInShop} />`}
+        ${!open && !one.undo && one.results.products.created > 0 && html`
+          <${DraftsInShop} />
+        `}
         ${one.errors + one.warnings > 0 && seesRows && html`<${StoredIssues} id=${id} count=${one.errors + one.warnings} isOpen=${open} />`}
       `}
     <//>

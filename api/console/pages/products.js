@@ -11,7 +11,7 @@ import { Empty } from '../components/state.js';
 import { DataTable } from '../components/table.js';
 import { useDuties } from './product/duties.js';
 import { BulkMenu } from './products/bulk-change.js';
-import { BulkProgress } from './products/bulk-progress.js';
+import { BulkHistoryLink, BulkProgress } from './products/bulk-progress.js';
 import { levelTone } from './stock/levels.js';
 
 /** @typedef {import('../types').Product} Product */
@@ -49,6 +49,7 @@ export default function Products() {
       call=${{ path: '/products', query }}
       actions=${
         html`
+          <${BulkHistoryLink} />
           <${Export} table="products" query=${() => ({ complete: '1' })} />
           ${may('catalog:write') && add()}
         `

@@ -258,7 +258,7 @@ const Preview = ({ of: { results, examples, on_sale }, show, isOld }) => html`
       ${[
         results.changed > examples.length && t('And {n} more.', { n: results.changed - examples.length }),
         results.unchanged > 0 && t('{n} product needs no change.|{n} products need no change.', { n: results.unchanged }),
-        results.changed > 0 && t('This can’t be undone in one step.'),
+        results.changed > 0 && t('You can undo this for 30 days.'),
       ]
         .filter(Boolean)
         .join(' ')}

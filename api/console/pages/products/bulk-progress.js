@@ -2,7 +2,7 @@
 
 import { get, useRefreshEvery, useResource } from '../../lib/api.js';
 import { clock } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
+import { comma, t } from '../../lib/i18n.js';
 import { href } from '../../lib/router.js';
 import { may } from '../../lib/session.js';
 import { html, useState } from '../../lib/ui.js';
@@ -11,6 +11,7 @@ import { Icon, Time, Tool } from '../../components/basic.js';
 import { useWrite } from '../../components/edit.js';
 import { Card, Meter } from '../../components/page.js';
 import { Reason } from '../../components/state.js';
+import { UndoButton, UndoProgress, undoStatus } from '../../components/undo.js';
 
 /** @typedef {import('../../types').BulkChange} BulkChange */
 
@@ -41,8 +42,27 @@ export function BulkProgress({ menu }) {
     .map(one => html`<${Progress} key=${one.id} of=${one} menu=${menu} onClose=${() => close(one)} />`);
 }
 
-/** @param {{ of: BulkChange, menu: Function, onClose: () => void }} props */
-function Progress({ of: { id, status, total, results, error, created_at }, menu, onClose }) {
+/** Leads to all bulk changes, once the shop has one. */
+export function BulkHistoryLink() {
+  const hasAny = useResource('/bulk-changes', { limit: SHOWN_MAX }).data?.data.length > 0;
+  return hasAny && html`<a class="btn" href=${href('/products/changes')}>${t('Bulk changes')}</a>`;
+}
+
+/** @param {BulkChange['change']} change */
+const changedFields = change =>
+  [
+    change.status && t('Status'),
+    change.price && t('Price'),
+    (change.sale || change.remove_sale) && t('Sale price'),
+    (change.add_category_ids?.length || change.remove_category_ids?.length) && t('Categories'),
+    (change.add_tags?.length || change.remove_tags?.length) && t('Tags'),
+    change.tax_class && t('Tax class'),
+    change.manufacturer_id && t('Manufacturer'),
+  ].filter(Boolean);
+
+/** @param {{ of: BulkChange, menu?: Function, onClose?: () => void }} props */
+export function Progress({ of, menu, onClose }) {
+  const { id, status, total, results, error, created_at, undo } = of;
   const { busy, post, failure } = usePost();
   const done = results.changed + results.unchanged + results.failed;
   const n = results.changed;
@@ -58,16 +78,17 @@ function Progress({ of: { id, status, total, results, error, created_at }, menu,
       <div class="stack" data-gap="s">
         <div class="line">
           <p role="status">
-            <b class="strong">${title}</b>
+            <b class="strong">${title}${undo && ` · ${undoStatus(undo)[0]}`}</b>
             <span class="small dim">
-              ${' · '}
+              ${` · ${changedFields(of.change).join(comma())} · `}
               ${isRunning ? t('You can close this page') : html`<${Time} at=${created_at} />`}
               ${results.unchanged > 0 &&
                 ` · ${t('{n} product needs no change.|{n} products need no change.', { n: results.unchanged })}`}
             </span>
           </p>
-          <span class="end">
-            ${!isRunning && html`<${Tool} kind="quiet" icon="x" label=${t('Close')} onClick=${onClose} />`}
+          <span class="end line">
+            ${!isRunning && n > 0 && may('catalog:write') && html`<${UndoButton} path=${`/bulk-changes/${id}`} job=${of} size="s" />`}
+            ${!isRunning && onClose && html`<${Tool} kind="quiet" icon="x" label=${t('Close')} onClick=${onClose} />`}
             ${isRunning && may('catalog:write') && html`
               <${Button}
                 icon="ban"
@@ -81,9 +102,10 @@ function Progress({ of: { id, status, total, results, error, created_at }, menu,
         </div>
         ${isRunning && html`<${Meter} part=${done / total} />`}
         ${error && html`<p class="small bad">${error}</p>`}
-        ${results.failed > 0 && html`
+        ${undo && html`<${UndoProgress} path=${`/bulk-changes/${id}`} undo=${undo} />`}
+        ${!undo && results.failed > 0 && html`
           <${FailurePages} id=${id} results=${results}>
-            ${!isRunning && may('catalog:write') && html`
+            ${!isRunning && menu && may('catalog:write') && html`
               <${menu} label=${t('Change only these')} selection=${{ failed_in: id }} count=${results.failed} onStarted=${onClose} />
             `}
           <//>
