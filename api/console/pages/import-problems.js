@@ -16,6 +16,9 @@ const causes = () => ({
   AMOUNT_TOO_PRECISE: t('The price has more decimals than its currency.'),
   ANY_OPTION: t('Each value of an option needs its own SKU.'),
   BARCODE_DAMAGED: t('A spreadsheet has rounded the barcode. Save this column as text.'),
+  CARD_CODE_MISSING: t('The code is incomplete or too short. Add an e-mail address, to which a new code is sent.'),
+  CARD_CODE_REPLACED: t('The code is incomplete or too short, so the customer gets a new one by e-mail.'),
+  CARD_UNUSABLE: t('The gift card is empty or disabled.'),
   CELL_DIFFERS: t('The order gets this field from another row.'),
   CELL_ERROR: t('The formula has no result. Correct it in a spreadsheet.'),
   CODE_CHANGED: t('The code is too long or has several lines.'),
@@ -38,6 +41,7 @@ const causes = () => ({
   DITTO_MARK: t('The cell refers to the row above. Write its value.'),
   DUPLICATE_CUSTOMER: t('An earlier row has the same customer.'),
   DUPLICATE_HANDLE: t('An earlier product has the same handle.'),
+  DUPLICATE_CARD: t('An earlier row has the same gift card.'),
   DUPLICATE_OPTIONS: t('Another variant has the same options.'),
   DUPLICATE_ORDER: t('An earlier order has the same number.'),
   DUPLICATE_PARCEL: t('An earlier row has the same tracking number.'),
@@ -92,6 +96,8 @@ const causes = () => ({
     'The shop has this SKU already, without the limits, the bundle, the safety stock or the name of the file. Set them on its page.',
   ),
   PRICE_CONDITION: t('The column is not imported. The prices apply at once, to all quantities and customers.'),
+  REVIEW_COMMENT: t('One comment below a review becomes your reply. Check that its author speaks for the shop.'),
+  REVIEW_HIDDEN: t('The other shop has hidden this review or comment.'),
   ROUNDED_BY_FORMAT: t('Cells in this column show rounded numbers. Only those with more than two decimals are imported rounded.'),
   ROW_FAILED: t('The row has another error.'),
   SETTING_ADDED: t('The shop gets this own field or tax-free class.'),
@@ -121,6 +127,7 @@ const causes = () => ({
   UNKNOWN_LOCATION: t('The shop has no location with this code or name.'),
   UNKNOWN_ORDER: t('No single order has this number.'),
   UNKNOWN_PARENT: t('The product of this variant is not in the file.'),
+  UNKNOWN_PRODUCT: t('The shop has no such product. Import the products first, or enter one of its SKUs.'),
   UNKNOWN_SKU: t('There is no such SKU.'),
   UNKNOWN_TAX_CLASS: t('The shop has no tax class of this name. Add it before you sell the product.'),
   UNKNOWN_WORD: t('This word is not known.'),
@@ -164,6 +171,7 @@ const OF_MANY_ROWS = [
 ];
 /** The causes of these say what happens. */
 const WITH_EFFECT = [
+  'CARD_CODE_REPLACED',
   'CUSTOMER_DIFFERS',
   'CUSTOMER_REPLACED',
   'CUSTOMER_RESET',

@@ -5,6 +5,7 @@ import { money, number, time } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { html } from '../lib/ui.js';
 import { Badge } from '../components/basic.js';
+import { cardName } from '../components/gift-cards.js';
 import { Card, Figure } from '../components/page.js';
 import { formatName } from './import-formats.js';
 
@@ -15,7 +16,7 @@ import { formatName } from './import-formats.js';
 const WITH_YEAR = { dateStyle: 'medium', timeStyle: 'short' };
 
 /** @param {Preview} preview */
-export const recordCount = ({ counts }) => counts.customers + counts.orders + counts.parcels;
+export const recordCount = ({ counts }) => counts.customers + counts.orders + counts.parcels + counts.reviews + counts.gift_cards;
 
 /** The words for a kind of records, or `undefined` for goods. @param {string} kind @param {number} n */
 export const recordWords = (kind, n = 0) =>
@@ -35,6 +36,20 @@ export const recordWords = (kind, n = 0) =>
       effect: t('Past orders move no stock and no money. Missing customers are created.'),
       show: t('Show past orders'),
       path: '/orders/past',
+    },
+    REVIEWS: {
+      name: t('Reviews'),
+      start: t('Import {n} review|Import {n} reviews', { n }),
+      effect: t('Buyers see these reviews as imported and not verified. Those that were not public wait for you.'),
+      show: t('Show reviews'),
+      path: '/reviews',
+    },
+    GIFT_CARDS: {
+      name: t('Gift cards'),
+      start: t('Import {n} gift card|Import {n} gift cards', { n }),
+      effect: t('Buyers can spend these balances at once. Turn the cards off in your old shop.'),
+      show: t('Show gift cards'),
+      path: '/gift-cards',
     },
     TRACKING: {
       name: t('Tracking numbers'),
@@ -71,7 +86,7 @@ export function RecordFigures({ preview }) {
 }
 
 /** @param {Preview} preview @returns {[names: string[], rows: Row[]]} */
-function tableOf({ kind, customers, orders, parcels }) {
+function tableOf({ kind, customers, orders, parcels, reviews, gift_cards }) {
   if (kind === 'CUSTOMERS') {
     const consent = (/** @type {boolean | null} */ given) =>
       given === null ? '' : given ? t('Accepts marketing') : t('No marketing');
@@ -83,6 +98,19 @@ function tableOf({ kind, customers, orders, parcels }) {
       })),
     ];
   }
+  if (kind === 'REVIEWS') {
+    const product = (/** @type {Preview['reviews'][0]} */ one) =>
+      one.product_title || one.handle || one.sku_code || one.external_id;
+    return [
+      [t('Product'), t('Text'), t('Stars')],
+      reviews.map(one => ({ ...one, cells: [product(one), one.text || one.title, one.rating] })),
+    ];
+  }
+  if (kind === 'GIFT_CARDS')
+    return [
+      [t('Gift card'), t('E-mail'), t('Balance')],
+      gift_cards.map(one => ({ ...one, cells: [cardName(one), one.email, money(one.balance)] })),
+    ];
   if (kind === 'ORDERS') {
     const title = (/** @type {{ number: string, name: string }} */ one) => [one.number, one.name].filter(Boolean).join(' · ');
     return [

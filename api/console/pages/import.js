@@ -38,6 +38,7 @@ const mayImport = kind =>
   ({
     CUSTOMERS: may('customers:write'),
     ORDERS: may('customers:write') && may('orders:write'),
+    GIFT_CARDS: may('customers:write') && may('wallets:write'),
     TRACKING: may('shipments:write'),
   })[kind] ?? may('catalog:write');
 
@@ -85,6 +86,8 @@ function Start() {
   /** @type {Record<string, string>} */
   const hints = {
     TRACKING: t('A table with the order number, the carrier and the tracking number.'),
+    GIFT_CARDS: t('A table with the code and the balance of each gift card. Only an owner can import it.'),
+    REVIEWS: t('Reviews from Judge.me, Shopify Product Reviews or WooCommerce.'),
     PRODUCTS: t('Products from Shopify, WooCommerce and others, or any spreadsheet.'),
     CUSTOMERS: t('Customers and past orders from Shopify, WooCommerce and others, or any spreadsheet.'),
   };
@@ -641,7 +644,11 @@ function Run({ file, preview, answers, total, blocked }) {
       `}
       ${preview.counts.images > 0 && html`
         <${Check}
-          label=${t('Download {n} picture for new products|Download {n} pictures for new products', { n: preview.counts.images })}
+          label=${
+            preview.kind === 'REVIEWS'
+              ? t('Download the photos of the reviews')
+              : t('Download {n} picture for new products|Download {n} pictures for new products', { n: preview.counts.images })
+          }
           help=${t('This takes longer, and begins after everything else.')}
           value=${withPictures}
           onInput=${setWithPictures}

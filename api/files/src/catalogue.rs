@@ -15,7 +15,7 @@ pub use self::compact::CompactProduct;
 pub use crate::amount::PriceTag;
 use crate::{
     problem::{ProblemCode, Problems},
-    records::{ImportedCustomer, ImportedOrder, ImportedParcel},
+    records::{ImportedCustomer, ImportedGiftCard, ImportedOrder, ImportedParcel, ImportedReview},
     table::CellPlace,
 };
 
@@ -422,6 +422,8 @@ pub struct Catalogue {
     pub customers: Vec<ImportedCustomer>,
     pub orders: Vec<ImportedOrder>,
     pub parcels: Vec<ImportedParcel>,
+    pub reviews: Vec<ImportedReview>,
+    pub gift_cards: Vec<ImportedGiftCard>,
     /// Number of rows of a stock list that change nothing.
     pub unchanged: u64,
     /// Units of SKUs in those rows, by code. They are stock at other locations.

@@ -87,7 +87,8 @@ pub use price_lists::{ImportedPriceList, PriceListChange};
 pub use problem::{EXAMPLES_MAX, Effect, ProblemCode, Problems, RowProblem, Severity};
 pub use question::{AnswerChoice, ImportAnswers, Question, QuestionId};
 pub use records::{
-    ImportedAddress, ImportedCustomer, ImportedLine, ImportedOrder, ImportedParcel, ImportedStatus, Moment,
+    ImportedAddress, ImportedCustomer, ImportedGiftCard, ImportedLine, ImportedOrder, ImportedParcel, ImportedReview,
+    ImportedStatus, Moment,
 };
 pub use redirects::{RedirectFileError, RedirectRow, RedirectTable, read_redirects};
 pub use report::{FileReport, OrderTotals, RecordOutcome};

@@ -7,6 +7,7 @@ use std::fmt;
 
 use agora_domain::{
     buyers::{PastParcel, PastPaymentStatus, PastShippingStatus, TaxExemption},
+    reviews::ReviewStatus,
     time::Timestamp,
 };
 use schemars::JsonSchema;
@@ -208,4 +209,65 @@ pub struct ImportedParcel {
     pub carrier: Option<String>,
     /// Without blanks and hyphens.
     pub tracking_no: String,
+}
+
+/// A review that another shop has collected. Texts that the file lacks are empty.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+pub struct ImportedReview {
+    /// The row as a spreadsheet shows it, from 1.
+    pub row: u64,
+    /// The line of the text file on which the row begins, from 1.
+    pub line: u64,
+    /// The slug of its product.
+    pub handle: String,
+    pub sku_code: String,
+    /// The id of its product in the other shop.
+    pub external_id: String,
+    /// As in the file.
+    pub product_title: String,
+    /// The number of stars, from 1 to 5.
+    pub rating: u8,
+    pub title: String,
+    pub text: String,
+    /// The public name of its author.
+    pub author_name: String,
+    #[serde(skip)]
+    pub email: Option<String>,
+    /// As in the file.
+    pub written_at: Moment,
+    pub status: ReviewStatus,
+    /// The reply of the shop.
+    pub reply: String,
+    /// The addresses of its pictures.
+    pub pictures: Vec<String>,
+}
+
+impl ImportedReview {
+    /// Returns the value by which people recognise its product.
+    pub fn product_name(&self) -> &String {
+        let names = [&self.handle, &self.sku_code, &self.product_title];
+        names.into_iter().find(|name| !name.is_empty()).unwrap_or(&self.external_id)
+    }
+}
+
+/// A gift card of another shop.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+pub struct ImportedGiftCard {
+    /// The row as a spreadsheet shows it, from 1.
+    pub row: u64,
+    /// The line of the text file on which the row begins, from 1.
+    pub line: u64,
+    /// Its code or, with `email`, what the file has instead.
+    #[serde(skip)]
+    pub identity: String,
+    /// The last four characters of its code in the other shop.
+    pub last_characters: String,
+    /// The address that gets a new code, because the file lacks the old one.
+    pub email: Option<String>,
+    /// The money that is left.
+    pub balance: PriceTag,
+    /// The first instant at which it pays nothing; null for never.
+    pub expires_at: Option<Moment>,
+    /// A remark that buyers never see.
+    pub note: String,
 }

@@ -20,7 +20,7 @@ use crate::{
     price_lists::ImportedPriceList,
     problem::ProblemCode,
     question::{ImportAnswers, Question, QuestionId, about_mode},
-    records::{ImportedCustomer, ImportedOrder, ImportedParcel},
+    records::{ImportedCustomer, ImportedGiftCard, ImportedOrder, ImportedParcel, ImportedReview},
     request::ProductRequest,
     row_issue::{RowIssue, ranked},
     shelf::AmountUnit,
@@ -65,6 +65,10 @@ pub struct FileReport<'a> {
     orders: Vec<ListedRecord<'a, ImportedOrder>>,
     /// The first of them, as the file has them.
     parcels: Vec<ListedRecord<'a, ImportedParcel>>,
+    /// The first of them, as the file has them.
+    reviews: Vec<ListedRecord<'a, ImportedReview>>,
+    /// The first of them, without their codes.
+    gift_cards: Vec<ListedRecord<'a, ImportedGiftCard>>,
     /// The sums of all orders, for each currency.
     totals: Vec<OrderTotals>,
     /// What the import would do now. Only for customers, past orders and tracking numbers.
@@ -116,6 +120,10 @@ struct Counts {
     order_lines: usize,
     /// Their number in the whole file.
     parcels: usize,
+    /// Their number in the whole file.
+    reviews: usize,
+    /// Their number in the whole file.
+    gift_cards: usize,
     /// The number of rows that change nothing.
     unchanged: u64,
     /// Their number in the whole file.
@@ -222,6 +230,10 @@ impl FileReport<'_> {
             order.outcome = Some(outcome);
         } else if let Some(parcel) = self.parcels.get_mut(at) {
             parcel.outcome = Some(outcome);
+        } else if let Some(review) = self.reviews.get_mut(at) {
+            review.outcome = Some(outcome);
+        } else if let Some(card) = self.gift_cards.get_mut(at) {
+            card.outcome = Some(outcome);
         }
     }
 
@@ -282,6 +294,7 @@ impl ReadFile {
                 images: catalogue
                     .products()
                     .map(|product| product.pictures.len() + product.described_pictures().len())
+                    .chain(catalogue.reviews.iter().map(|review| review.pictures.len()))
                     .sum(),
                 stock: catalogue.stock.len(),
                 prices: catalogue.prices.len(),
@@ -291,6 +304,8 @@ impl ReadFile {
                 orders: catalogue.orders.len(),
                 order_lines: catalogue.orders.iter().map(|order| order.lines.len()).sum(),
                 parcels: catalogue.parcels.len(),
+                reviews: catalogue.reviews.len(),
+                gift_cards: catalogue.gift_cards.len(),
                 unchanged: catalogue.unchanged,
                 errors: problems.errors,
                 warnings: problems.warnings,
@@ -303,6 +318,8 @@ impl ReadFile {
             customers: first_records(&catalogue.customers, listed_max),
             orders: first_records(&catalogue.orders, listed_max),
             parcels: first_records(&catalogue.parcels, listed_max),
+            reviews: first_records(&catalogue.reviews, listed_max),
+            gift_cards: first_records(&catalogue.gift_cards, listed_max),
             totals: catalogue.order_totals(),
             plan: None,
             issues: problems.listed(),

@@ -123,7 +123,10 @@ pub async fn run(args: &ImportArgs) -> anyhow::Result<()> {
 }
 
 fn has_records(file: &ReadFile) -> bool {
-    matches!(file.kind, ImportKind::Customers | ImportKind::Orders | ImportKind::Tracking)
+    matches!(
+        file.kind,
+        ImportKind::Customers | ImportKind::Orders | ImportKind::Tracking | ImportKind::Reviews | ImportKind::GiftCards
+    )
 }
 
 fn count(parts: usize) -> String {

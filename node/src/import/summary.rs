@@ -122,7 +122,12 @@ fn contents(file: &ReadFile, text: &mut String) {
             if unchanged == 1 { "1 row changes".to_owned() } else { format!("{} change", number(unchanged, "row")) };
         text.push_str(&format!("{}, {rows} nothing\n", number(catalogue.stock.len(), "change") + " of stock"));
     }
-    for (count, one) in [(catalogue.customers.len(), "customer"), (catalogue.parcels.len(), "tracking number")] {
+    for (count, one) in [
+        (catalogue.customers.len(), "customer"),
+        (catalogue.parcels.len(), "tracking number"),
+        (catalogue.gift_cards.len(), "gift card"),
+        (catalogue.reviews.len(), "review"),
+    ] {
         if count > 0 {
             text.push_str(&format!("{}\n", number(count, one)));
         }

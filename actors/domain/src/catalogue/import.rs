@@ -164,7 +164,7 @@ pub struct Import {
     pub file_name: String,
     /// Size of the file in bytes.
     pub bytes: u64,
-    #[schemars(extend("enum" = ["PRODUCTS", "STOCK", "PRICES", "CUSTOMERS", "ORDERS", "TRACKING"]))]
+    #[schemars(extend("enum" = ["PRODUCTS", "STOCK", "PRICES", "CUSTOMERS", "ORDERS", "TRACKING", "REVIEWS", "GIFT_CARDS"]))]
     pub kind: String,
     /// The name of the recognised format, for people.
     pub format_name: String,

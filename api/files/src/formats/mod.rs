@@ -8,6 +8,7 @@ mod bigcommerce;
 mod customers;
 mod etsy;
 mod exported_lists;
+mod gift_cards;
 mod grouped;
 mod inventory;
 mod listing;
@@ -24,6 +25,7 @@ pub mod prestashop;
 pub mod prestashop_combinations;
 mod prestashop_discounts;
 pub mod record_tables;
+mod reviews;
 pub mod spreadsheet;
 mod squarespace;
 mod taobao;
@@ -54,6 +56,9 @@ pub enum ImportKind {
     Customers,
     Orders,
     Tracking,
+    Reviews,
+    #[serde(rename = "GIFT_CARDS")]
+    GiftCards,
 }
 
 impl ImportKind {
@@ -61,7 +66,7 @@ impl ImportKind {
         match self {
             Self::Products => TableMode::Products,
             Self::Stock | Self::Prices => TableMode::Changes,
-            Self::Customers => TableMode::Customers,
+            Self::Customers | Self::Reviews | Self::GiftCards => TableMode::Customers,
             Self::Orders => TableMode::Orders,
             Self::Tracking => TableMode::Tracking,
         }
@@ -133,7 +138,9 @@ pub type Recognise = fn(&mut Columns) -> Option<Box<dyn RowReader>>;
 
 /// All formats. The first one that accepts a header row reads the file, so a format that needs more
 /// columns comes before one that needs fewer.
-const FORMATS: [Recognise; 16] = [
+const FORMATS: [Recognise; 18] = [
+    reviews::recognise,
+    gift_cards::recognise,
     record_tables::recognise,
     exported_lists::recognise,
     inventory::recognise,

@@ -310,3 +310,30 @@ async fn the_buyer_gets_the_code_staff_do_not_and_the_card_outlasts_an_erasure()
     assert!(!shop.read(&card).await.to_string().contains("Lovelace"));
     assert_eq!(shop.redeem(&shop.place(1, 0).await, &code).await.expect(200)["status"], "PAID");
 }
+
+/// spree/spree#12737 (codes that differ only in case), spree/spree#12905 (the last day did not count).
+#[tokio::test(flavor = "multi_thread")]
+async fn an_import_never_refills_a_card_and_its_undo_keeps_the_used_ones() {
+    let shop = CardShop::open().await;
+    shop.open_mail().await;
+    shop.set(Method::PATCH, "settings", json!({"time_zone": "UTC"})).await;
+    let file = "\u{feff}Gift card code;Balance;Currency;Expires on;Email;Enabled\r\n\
+                aaaa-bbbb-1111;25,50;CNY;2099-12-31;;yes\r\nAAAABBBB1111;9,00;CNY;;;yes\r\n\
+                aaaa-bbbb-2222;10,00;CNY;;;\r\n**** 3333;7,00;CNY;;ada@example.com;yes\r\n\
+                4444;5,00;CNY;;;yes\r\naaaa-bbbb-5555;5,00;CNY;;;no\r\n";
+    let import = shop.bench.import("", file).await;
+    assert_eq!(import["errors"], 2);
+    assert!(!format!("{:?}", shop.bench.problems(&import).await).to_lowercase().contains("bbbb"));
+    assert!(shop.mail(1).await.contains("7.00"));
+    let first = shop.bench.send(balance_check("AAAABBBB1111")).await.expect(200);
+    assert_eq!(first["expires_at"], "2100-01-01T00:00:00.000Z");
+
+    shop.redeem(&shop.place(1, 0).await, "aaaa bbbb 1111").await.expect(200);
+    shop.bench.import("", file).await;
+    assert_eq!(shop.bench.books().await["gift_cards"], -3_250);
+
+    let conflicts = shop.bench.undo(&imports::path(&import)).await;
+    assert_eq!(conflicts.as_object().unwrap().len(), 1, "{conflicts}");
+    assert_eq!(shop.bench.books().await["gift_cards"], -1_550);
+    shop.bench.send(balance_check("AAAABBBB2222")).await.problem(404, "NOT_FOUND");
+}

@@ -1,5 +1,7 @@
 //! Reviews: who may write one, its moderation, where it is shown, and the request for it.
 
+mod imported;
+
 use agora_api_base::response::schema::merge;
 use agora_api_people::privacy::erase_due;
 use agora_domain::time::DAY_MS;

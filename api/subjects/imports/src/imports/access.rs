@@ -15,13 +15,15 @@ use agora_files::ImportKind;
 /// The kind of a file is only known after it was read, so each of these opens the endpoints too.
 pub const FOR_RECORDS: &[Permission] = &[CustomersWrite, ShipmentsWrite];
 
-const KINDS: [ImportKind; 6] = [
+const KINDS: [ImportKind; 8] = [
     ImportKind::Products,
     ImportKind::Stock,
     ImportKind::Prices,
     ImportKind::Customers,
     ImportKind::Orders,
     ImportKind::Tracking,
+    ImportKind::Reviews,
+    ImportKind::GiftCards,
 ];
 
 /// Whether an import may also write what needs this permission. Nodes of release 0.8 would not.
@@ -38,6 +40,8 @@ pub fn name_of(kind: ImportKind) -> &'static str {
         ImportKind::Customers => "CUSTOMERS",
         ImportKind::Orders => "ORDERS",
         ImportKind::Tracking => "TRACKING",
+        ImportKind::Reviews => "REVIEWS",
+        ImportKind::GiftCards => "GIFT_CARDS",
     }
 }
 
@@ -52,7 +56,11 @@ pub fn kind_of(import: &Import) -> ApiResult<ImportKind> {
 pub fn has_records(kind: ImportKind) -> bool {
     match kind {
         ImportKind::Products | ImportKind::Stock | ImportKind::Prices => false,
-        ImportKind::Customers | ImportKind::Orders | ImportKind::Tracking => true,
+        ImportKind::Customers
+        | ImportKind::Orders
+        | ImportKind::Tracking
+        | ImportKind::GiftCards
+        | ImportKind::Reviews => true,
     }
 }
 
@@ -60,9 +68,10 @@ pub fn has_records(kind: ImportKind) -> bool {
 /// 403 unless the caller may preview, start and cancel such an import.
 pub fn check_may_write(caller: Caller, kind: ImportKind) -> ApiResult<()> {
     let needed: &[Permission] = match kind {
-        ImportKind::Products | ImportKind::Stock | ImportKind::Prices => &[CatalogWrite],
+        ImportKind::Products | ImportKind::Stock | ImportKind::Prices | ImportKind::Reviews => &[CatalogWrite],
         ImportKind::Customers => &[CustomersWrite],
         ImportKind::Orders => &[OrdersWrite, CustomersWrite],
+        ImportKind::GiftCards => &[CustomersWrite, Permission::WalletsWrite],
         ImportKind::Tracking => &[ShipmentsWrite],
     };
     check(caller, kind, needed)

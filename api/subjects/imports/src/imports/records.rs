@@ -10,11 +10,11 @@ use agora_files::{Catalogue, FileReport, ReadFile, RecordOutcome, RowIssue};
 use parking_lot::Mutex;
 
 use super::{
-    customers,
+    customers, gift_cards,
     issues::CodeExamples,
     order_numbers,
     parcels::ParcelRows,
-    past_orders,
+    past_orders, reviews,
     writer::{Done, ImportWriter, RowPlan, StepPlan, StepResult, StoppedImport},
 };
 
@@ -23,11 +23,16 @@ const ISSUES_MAX: u64 = 1_000;
 
 /// Returns the number of steps. A file has only one kind of records.
 pub fn count(catalogue: &Catalogue) -> usize {
-    catalogue.customers.len() + catalogue.orders.len() + catalogue.parcels.len()
+    catalogue.customers.len()
+        + catalogue.orders.len()
+        + catalogue.parcels.len()
+        + catalogue.reviews.len()
+        + catalogue.gift_cards.len()
 }
 
 /// What the steps need to know of the shop, besides its rows.
 pub struct Records {
+    api: ApiState,
     rules: Arc<ShopRules>,
     parcels: ParcelRows,
     /// Who sends the file.
@@ -45,6 +50,10 @@ fn placed(catalogue: &Catalogue, at: usize, issue: RowIssue) -> RowIssue {
         (customer.row, customer.line, customer.email.as_ref().unwrap_or(&customer.external_id))
     } else if let Some(order) = catalogue.orders.get(at) {
         (order.row, order.line, &order.number)
+    } else if let Some(card) = catalogue.gift_cards.get(at) {
+        (card.row, card.line, &card.last_characters)
+    } else if let Some(review) = catalogue.reviews.get(at) {
+        (review.row, review.line, review.product_name())
     } else {
         let parcel = &catalogue.parcels[at];
         (parcel.row, parcel.line, &parcel.order_no)
@@ -59,7 +68,7 @@ impl Records {
         let parcels = &file.catalogue.parcels;
         let numbers: Vec<String> = parcels.iter().map(|parcel| parcel.order_no.clone()).collect();
         let orders = order_numbers::resolve(api, numbers).await?;
-        Ok(Self { rules: api.shop.rules()?, parcels: ParcelRows::new(parcels, orders), by })
+        Ok(Self { api: api.clone(), rules: api.shop.rules()?, parcels: ParcelRows::new(parcels, orders), by })
     }
 
     /// Plans the step `at`. The steps from `first` on have not been done yet.
@@ -68,6 +77,10 @@ impl Records {
             customers::plan(view, customer, &self.rules)
         } else if let Some(order) = file.catalogue.orders.get(at) {
             past_orders::plan(view, source(file), order)
+        } else if let Some(card) = file.catalogue.gift_cards.get(at) {
+            Ok((Ok(gift_cards::plan(&self.api, view, card)?), Vec::new()))
+        } else if let Some(review) = file.catalogue.reviews.get(at) {
+            Ok((reviews::plan(view, review, &[])?, Vec::new()))
         } else {
             self.parcels.plan(view, &self.rules, first, at, &self.by)
         }

@@ -19,6 +19,7 @@ use agora_api_base::{
         problem::{ApiResult, Code, FieldError, Problem, Success},
         reply::Reply,
     },
+    shared::approvals::approval_rules,
 };
 use agora_domain::{
     Answer, Command, Uid,
@@ -26,7 +27,9 @@ use agora_domain::{
     document::{AUDIT_LEVEL, DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
     id::PrefixedId,
     media::FILE_NAME_CHARS_MAX,
+    payments::GiftCard,
     people::Permission,
+    reviews::Review,
 };
 use agora_files::{ImportAnswers, ImportKind, ReadFile};
 use serde_json::json;
@@ -117,6 +120,15 @@ pub async fn start(mut call: Call) -> ApiResult<Reply> {
     plan.answers.adds_settings &= access::may_also(&call, Permission::SettingsWrite);
     plan.answers.adds_costs &= access::may_also(&call, Permission::StockWrite);
     access::check_may_write(call.caller, plan.kind)?;
+    if plan.kind == ImportKind::GiftCards {
+        call.require_level(GiftCard::KIND.level)?;
+        if !approval_rules(&call, &call.api.shop.read_local()?)?.is_owner() {
+            return Err(Problem::new(Code::Forbidden, "a file with gift cards creates money: let an owner import it"));
+        }
+    }
+    if plan.kind == ImportKind::Reviews {
+        call.require_level(Review::KIND.level)?;
+    }
     if !plan.open.is_empty() {
         return Err(Problem::invalid_all(plan.open));
     }

@@ -38,6 +38,7 @@ use crate::imports::{
     price_lists::{self, PriceRules},
     products,
     records::{self, Records},
+    reviews,
     settings::MissingSettings,
     tables,
     writer::{Done, ImportWriter, StepPlan, StepResult, StoppedImport},
@@ -233,6 +234,7 @@ async fn steps_of(
         price_lists: file.catalogue.price_lists().into_iter().map(Arc::new).collect(),
         pictured: if import.pictures { pictured(&file.catalogue).collect() } else { Vec::new() },
         servers: PictureServers::default(),
+        downloads_pictures: import.pictures,
         changes_prices: import.update_prices,
         adds_costs: import.answers.adds_costs,
         failed_rows: Mutex::new(failed.0.into_keys().collect()),
@@ -294,6 +296,7 @@ struct Contents<'a> {
     /// Positions of the products that get pictures.
     pictured: Vec<usize>,
     servers: PictureServers,
+    downloads_pictures: bool,
     changes_prices: bool,
     adds_costs: bool,
     /// Includes the rows whose stock was refused, so that their prices stay too.
@@ -334,6 +337,8 @@ impl Contents<'_> {
         match self.subject(number) {
             // The row of a parcel depends on the earlier ones of its order.
             Subject::Record if self.file.kind == ImportKind::Tracking => 1,
+            // The reviews of one product take turns for its rating, and may download pictures.
+            Subject::Record if self.file.kind == ImportKind::Reviews => writes.min(pictures::PRODUCTS_AT_ONCE),
             Subject::Product | Subject::Stock | Subject::Price | Subject::Record => writes,
             // Each counts the lists of the shop before it creates another one.
             Subject::PriceList => 1,
@@ -369,6 +374,10 @@ impl Contents<'_> {
 
     async fn step(&self, writer: &ImportWriter, number: u64) -> Result<StepResult, StoppedImport> {
         let done = match self.place(number) {
+            (Subject::Record, at) if self.file.kind == ImportKind::Reviews => {
+                let servers = self.downloads_pictures.then_some(&self.servers);
+                return reviews::write(writer, servers, at as u64, &self.file.catalogue.reviews[at]).await;
+            }
             (Subject::Record, at) => return self.records.write(writer, self.file, at).await,
             (Subject::Picture, at) => {
                 let at = self.pictured[at];

@@ -1,0 +1,227 @@
+//! Reviews: the exports of Judge.me, of Shopify's Product Reviews and of WooCommerce's plugins, and tables like them.
+
+use std::collections::HashMap;
+
+use agora_domain::reviews::{Review, ReviewStatus};
+
+use super::{CurrencyRule, ImportKind, Properties, RowReader};
+use crate::{
+    contacts::{FieldColumns, FieldRow},
+    escape::unescape_code,
+    fields::ColumnField,
+    html::plain_lines,
+    problem::ProblemCode,
+    records::ImportedReview,
+    shelf::{Shelf, one_line},
+    table::{CellPlace, Cells, ColumnIndex, Columns, key},
+};
+
+const RATING: &[&str] = &["rating", "review_score", "stars", "评分"];
+const TEXT: &[&str] = &["body", "review_content", "comment_content", "review", "text", "评价内容"];
+const AUTHOR: &[&str] = &["reviewer_name", "author", "comment_author", "display_name", "author_name", "评价人"];
+const DATE: &[&str] = &["review_date", "created_at", "comment_date", "date", "评价时间"];
+/// A column that only this program writes, and the name and title of its format.
+const PROGRAMS: [(&str, &str, &str); 4] = [
+    ("reviewer_name", "judgeme_reviews", "Judge.me reviews"),
+    ("replied_at", "shopify_reviews", "Shopify reviews"),
+    ("comment_author", "woocommerce_reviews", "WooCommerce reviews"),
+    ("review_score", "woocommerce_reviews", "WooCommerce reviews"),
+];
+
+struct ReviewRows {
+    properties: Properties,
+    /// The e-mail address, which is read like that of a customer.
+    fields: FieldColumns,
+    handle: Option<ColumnIndex>,
+    sku: Option<ColumnIndex>,
+    product_id: Option<ColumnIndex>,
+    product_title: Option<ColumnIndex>,
+    rating: Option<ColumnIndex>,
+    title: Option<ColumnIndex>,
+    text: Option<ColumnIndex>,
+    author: Option<ColumnIndex>,
+    date: Option<ColumnIndex>,
+    status: Option<ColumnIndex>,
+    reply: Option<ColumnIndex>,
+    pictures: Option<ColumnIndex>,
+    id: Option<ColumnIndex>,
+    parent: Option<ColumnIndex>,
+    user: Option<ColumnIndex>,
+    /// The position of each review by its id in the file.
+    positions: HashMap<String, usize>,
+    answers: Vec<AnsweringRow>,
+}
+
+/// A WordPress comment below a review. It can precede that review in the file.
+struct AnsweringRow {
+    row: u64,
+    line: u64,
+    parent: String,
+    author: String,
+    text: String,
+}
+
+pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {
+    // A catalogue of books also has authors and ratings.
+    if [RATING, TEXT, AUTHOR, DATE].iter().any(|names| !columns.has_any(names)) || columns.has("price") {
+        return None;
+    }
+
+    let program = PROGRAMS.into_iter().find(|(column, ..)| columns.has(column));
+    let (_, name, title) = program.unwrap_or(("", "reviews", "Reviews"));
+    let date = columns.take(DATE);
+    let email = columns.take(&["reviewer_email", "comment_author_email", "email"]);
+    Some(Box::new(ReviewRows {
+        properties: Properties {
+            dates: Vec::from_iter(date),
+            currency: CurrencyRule::InFile,
+            ..Properties::new(name, title, ImportKind::Reviews)
+        },
+        fields: FieldColumns(Vec::from_iter(email.map(|at| (at, ColumnField::Email)))),
+        handle: columns.take(&["product_handle", "handle"]),
+        sku: columns.take(&["product_sku", "sku", "商家编码"]),
+        product_id: columns.take(&["comment_post_id", "product_id"]),
+        product_title: columns.take(&["product_title", "商品名称"]),
+        rating: columns.take(RATING),
+        title: columns.take(&["review_title", "title"]),
+        text: columns.take(TEXT),
+        author: columns.take(AUTHOR),
+        date,
+        status: columns.take(&["published", "curated", "state", "comment_approved", "status"]),
+        reply: columns.take(&["reply", "商家回复"]),
+        pictures: columns.take(&["picture_urls", "media"]),
+        id: columns.take(&["comment_id", "id"]),
+        parent: columns.take(&["comment_parent", "parent"]),
+        user: columns.peek(&["user_id"]),
+        positions: HashMap::new(),
+        answers: Vec::new(),
+    }))
+}
+
+/// Reads `4`, and the `4.0` or `4,0` of a spreadsheet.
+fn stars_in(cell: &str) -> Option<u8> {
+    let (whole, fraction) = cell.split_once(['.', ',']).unwrap_or((cell, ""));
+    whole.parse().ok().filter(|stars| (1..=Review::STARS_MAX).contains(stars) && fraction.trim_matches('0').is_empty())
+}
+
+impl ReviewRows {
+    /// Returns `None` for a review that the other shop has discarded. An unknown word publishes nothing.
+    fn status(&self, cells: &Cells<'_>) -> Option<ReviewStatus> {
+        match key(cells.text(self.status)).as_str() {
+            "" | "ok" | "published" | "approved" | "1" | "true" | "yes" => Some(ReviewStatus::Published),
+            "spam" | "trash" | "post-trashed" | "rejected" => None,
+            _ => Some(ReviewStatus::Pending),
+        }
+    }
+
+    fn words(&self, cells: &Cells<'_>, shelf: &mut Shelf, column: Option<ColumnIndex>, chars_max: usize) -> String {
+        let mut text = shelf.text(cells, column);
+        if self.properties.name == "woocommerce_reviews" {
+            text = plain_lines(&text);
+        }
+        text.retain(|letter| !letter.is_control() || matches!(letter, '\n' | '\t'));
+
+        if text.chars().count() > chars_max {
+            let message = format!("it has more than {chars_max} characters: the rest is left out");
+            shelf.problems.change(&cells.place(column), ProblemCode::TextTooLong, message);
+        }
+        text.chars().take(chars_max).collect()
+    }
+
+    fn email(&self, cells: &Cells<'_>, shelf: &mut Shelf) -> Option<String> {
+        let mut row = FieldRow { cells: *cells, fields: &self.fields, shelf };
+        let email = row.email();
+        if email.is_err() {
+            row.change(ColumnField::Email, ProblemCode::InvalidEmail, "not an e-mail address: it is left out");
+        }
+        email.ok().flatten()
+    }
+
+    fn picture_urls(&self, cells: &Cells<'_>, shelf: &mut Shelf) -> Vec<String> {
+        // An address can contain commas.
+        let cell = cells.text(self.pictures).replace(",http", " http");
+        let urls = cell.split_whitespace().map(|url| url.trim_end_matches(',').to_owned());
+        let mut urls = Vec::from_iter(urls.take(Review::PICTURES_MAX + 1));
+        if urls.len() > Review::PICTURES_MAX {
+            let message = format!("a review has at most {} pictures: the others are left out", Review::PICTURES_MAX);
+            shelf.problems.change(&cells.place(self.pictures), ProblemCode::TooManyValues, message);
+            urls.pop();
+        }
+        urls
+    }
+}
+
+impl RowReader for ReviewRows {
+    fn properties(&self) -> Properties {
+        self.properties.clone()
+    }
+
+    fn read(&mut self, cells: &Cells<'_>, shelf: &mut Shelf) {
+        let code = |column| unescape_code(cells.text(column)).to_owned();
+        let CellPlace { row, line, .. } = cells.place(self.rating);
+        let is_answer = !matches!(cells.text(self.parent), "" | "0");
+        let Some(status) = self.status(cells).filter(|status| !is_answer || *status == ReviewStatus::Published) else {
+            let message = "the other shop has hidden it: it is left out";
+            return shelf.problems.leave_out(&cells.place(self.status), ProblemCode::ReviewHidden, message);
+        };
+
+        let author_name = one_line(&self.words(cells, shelf, self.author, Review::AUTHOR_CHARS_MAX));
+        let text = self.words(cells, shelf, self.text, Review::TEXT_CHARS_MAX);
+        if is_answer && cells.text(self.user) == "0" {
+            let message = "a visitor's comment is no reply of the shop: it is left out";
+            return shelf.problems.leave_out(&cells.place(self.author), ProblemCode::ReviewComment, message);
+        }
+        if is_answer {
+            return self.answers.push(AnsweringRow { row, line, parent: code(self.parent), author: author_name, text });
+        }
+
+        if cells.are_empty(&[self.handle, self.sku, self.product_id, self.product_title]) {
+            let message = "the review names no product: enter its product_handle or its sku";
+            return shelf.problems.skip(&cells.place(self.handle.or(self.sku)), ProblemCode::MissingValue, message);
+        }
+        let Some(rating) = stars_in(cells.text(self.rating)) else {
+            let message = "a review has 1 to 5 whole stars";
+            return shelf.problems.skip(&cells.place(self.rating), ProblemCode::InvalidNumber, message);
+        };
+        let Some(written_at) = shelf.clock.read(cells.text(self.date)) else {
+            let message = "write the time as 2026-12-31 14:30";
+            return shelf.problems.skip(&cells.place(self.date), ProblemCode::InvalidDate, message);
+        };
+
+        let review = ImportedReview {
+            row,
+            line,
+            handle: code(self.handle),
+            sku_code: code(self.sku),
+            external_id: code(self.product_id),
+            product_title: shelf.text(cells, self.product_title),
+            rating,
+            title: one_line(&self.words(cells, shelf, self.title, Review::TITLE_CHARS_MAX)),
+            text,
+            // Some programs show the address of an author who has entered no name.
+            author_name: if author_name.contains('@') { String::new() } else { author_name },
+            email: self.email(cells, shelf),
+            written_at,
+            status,
+            reply: self.words(cells, shelf, self.reply, Review::TEXT_CHARS_MAX),
+            pictures: self.picture_urls(cells, shelf),
+        };
+        self.positions.insert(code(self.id), shelf.catalogue.reviews.len());
+        shelf.catalogue.reviews.push(review);
+    }
+
+    fn finish(&mut self, shelf: &mut Shelf) {
+        for AnsweringRow { row, line, parent, author, text } in self.answers.drain(..) {
+            let place = CellPlace { row, line, column: "", value: &author };
+            let review = self.positions.get(&parent).and_then(|at| shelf.catalogue.reviews.get_mut(*at));
+            if let Some(review) = review.filter(|review| review.reply.is_empty() && review.author_name != author) {
+                review.reply = text;
+                let message = "this comment becomes the shop's reply: check that its author speaks for the shop";
+                shelf.problems.keep(&place, ProblemCode::ReviewComment, message);
+            } else {
+                let message = "only one reply by the shop to an imported review is kept: this comment is left out";
+                shelf.problems.leave_out(&place, ProblemCode::ReviewComment, message);
+            }
+        }
+    }
+}

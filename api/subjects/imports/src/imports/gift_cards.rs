@@ -1,0 +1,43 @@
+//! Writes the gift cards of another shop.
+
+use agora_actors::ReadView;
+use agora_api_base::{
+    documents::json_text,
+    response::problem::ApiResult,
+    shared::gift_codes::{code_hash, new_code},
+    state::ApiState,
+};
+use agora_domain::{
+    Command,
+    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    payments::{GiftCard, GiftCardSource},
+};
+use agora_files::ImportedGiftCard;
+
+use super::writer::{Done, StepPlan};
+
+/// A card that the shop has already keeps its balance, so that a second import cannot refill it.
+pub fn plan(api: &ApiState, view: &ReadView, row: &ImportedGiftCard) -> ApiResult<StepPlan> {
+    let hash = code_hash(api, &row.identity);
+    let is_known = view.document_by_code::<GiftCard>(&hash)?.is_some()
+        || view.latest::<GiftCard>(GiftCard::imported_as(&hash))?.is_some();
+    if is_known {
+        return Ok(StepPlan::Nothing);
+    }
+
+    let mut card = GiftCard::new(GiftCardSource::Imported, row.balance.0);
+    card.expires_at = row.expires_at.map(|at| at.0);
+    card.note.clone_from(&row.note);
+    if row.email.is_some() {
+        card.email.clone_from(&row.email);
+        card.import_hash = Some(hash);
+        card = card.with_code(new_code(api)?);
+    } else {
+        card.last_characters.clone_from(&row.last_characters);
+        card.code_hash = Some(hash);
+    }
+
+    let operation = DocumentOperation::Create(json_text(&card));
+    let request = DocumentRequest { kind: GiftCard::KIND.number, id: None, if_version: None, operation };
+    Ok(StepPlan::Write(Box::new(Command::Document(request)), Done::Created))
+}
