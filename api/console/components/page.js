@@ -2,7 +2,7 @@
 
 import { curl, heard } from '../lib/api.js';
 import { t } from '../lib/i18n.js';
-import { helpTopic, placeOf } from '../lib/places.js';
+import { groupOf, helpTopic, placeHref, placeOf, waitingIn } from '../lib/places.js';
 import { href, route } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { isTechnical } from '../lib/technical.js';
@@ -24,8 +24,14 @@ export function Page({ title, name = title, back, badge, note, actions, call, ob
   }, [name]);
   // The browser itself only does this for the first page.
   useEffect(() => /** @type {HTMLElement | null} */ (document.querySelector('main [autofocus]'))?.focus(), []);
+
+  const here = placeOf(route.value.path);
+  const group = here && !back ? groupOf(here) : [];
+  const index = group.find(place => place.isIndex);
+  if (index && index.path !== route.value.path) back = [index.path, t(index.label)];
   return html`
     <div class="page" data-width=${width}>
+      ${!index && group.length > 1 && html`<${GroupTabs} of=${group} />`}
       <header class="page-head">
         <div class="page-title">
           ${back && html`
@@ -67,6 +73,18 @@ export function Page({ title, name = title, back, badge, note, actions, call, ob
     </div>
   `;
 }
+
+/** Links to the places that share an entry of the menu. @param {{ of: import('../lib/places.js').Place[] }} props */
+const GroupTabs = ({ of }) => html`
+  <${TabRow} label=${t('Pages under {name}', { name: t(of[0].group ?? '') })}>
+    ${of.map(place => html`
+      <a href=${placeHref(place.path)} aria-current=${place === placeOf(route.value.path) ? 'page' : undefined}>
+        ${t(place.label)}
+        ${waitingIn([place]) > 0 && html`<span class="count">${waitingIn([place])}</span>`}
+      </a>
+    `)}
+  <//>
+`;
 
 /** The manual has topics for all places but the technical ones. */
 function HelpButton() {

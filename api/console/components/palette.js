@@ -4,11 +4,11 @@ import { get } from '../lib/api.js';
 import { language, t } from '../lib/i18n.js';
 import { useShopLink } from '../lib/opening.js';
 import { shortNumber } from '../lib/orders.js';
-import { helpTopic, placeHref } from '../lib/places.js';
+import { helpTopic, isInUse, placeHref } from '../lib/places.js';
 import { href } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html, useEffect, useLayoutEffect, useState } from '../lib/ui.js';
-import { sections } from '../pages/settings/sections.js';
+import { findSections } from '../pages/settings/sections.js';
 import { Icon } from './basic.js';
 
 /** Icon and address of a result, by its kind. */
@@ -53,7 +53,7 @@ export default function PaletteResults({ places, text, input, onClose }) {
   const [found, setFound] = useState(/** @type {any[]} */ ([]));
   const [busy, setBusy] = useState(false);
   const [at, setAt] = useState(0);
-  const settings = may('settings:read') ? sections() : [];
+  const settings = text.trim() ? findSections(text) : [];
   const [topics, setTopics] = useState(/** @type {import('../lib/manual.js').Topic[]} */ ([]));
   useEffect(
     () => void import('../lib/manual.js').then(({ readTopics }) => readTopics(language().manual)).then(setTopics, () => {}),
@@ -101,6 +101,9 @@ export default function PaletteResults({ places, text, input, onClose }) {
     { icon: 'user', label: t('Your account'), to: '#/me' },
   ].filter(action => !action.needs || may(action.needs));
   const fits = (/** @type {string} */ label) => label.toLowerCase().includes(text.trim().toLowerCase());
+  const goals = places.filter(
+    place => isInUse(place.module) && [t(place.label), place.label, place.path, t(place.group ?? place.label)].some(fits),
+  );
   const groups = [
     [
       t('Results'),
@@ -109,17 +112,12 @@ export default function PaletteResults({ places, text, input, onClose }) {
         return { icon, label: one.kind === 'order' ? shortNumber(one.title) : one.title, note: one.note, to };
       }),
     ],
-    [
-      t('Go to'),
-      places
-        .filter(place => [t(place.label), place.label, place.path, t(place.group ?? place.label)].some(fits))
-        .map(place => ({ icon: place.icon, label: t(place.label), keys: place.keys, to: placeHref(place.path) })),
-    ],
+    [t('Go to'), goals.map(place => ({ icon: place.icon, label: t(place.label), keys: place.keys, to: placeHref(place.path) }))],
     [
       t('Settings'),
       settings
-        .filter(one => text.trim() && one.some(fits))
-        .map(([path, label, note]) => ({ icon: 'settings', label, note, to: href(path) })),
+        .filter(one => !goals.some(place => place.path === one.path))
+        .map(({ path, label, words }) => ({ icon: 'settings', label, note: words, to: href(path) })),
     ],
     [t('Actions'), actions.filter(action => fits(action.label))],
     [

@@ -4,7 +4,7 @@ import { heard, useResource } from '../lib/api.js';
 import { lang, languagesWith, loadWords, setLang, t } from '../lib/i18n.js';
 import { useKeys } from '../lib/keys.js';
 import { addPass, useOpening, useShopLink } from '../lib/opening.js';
-import { helpTopic, menu, placeHref, placeOf, places } from '../lib/places.js';
+import { groupOf, helpTopic, menu, placeHref, placeOf, places, shopTasks, waitingIn } from '../lib/places.js';
 import { go, href, restrictLinks, route } from '../lib/router.js';
 import { may, session, signOut } from '../lib/session.js';
 import { isTechnical, toggleTechnical, wantsTechnical } from '../lib/technical.js';
@@ -39,7 +39,9 @@ export const Mark = () => html`
 
 /** @param {{ children: any }} props */
 export function Shell({ children }) {
-  const { data: tasks } = useResource(may('settings:read') && '/reports/tasks');
+  const { data: tasks, error } = useResource(may('settings:read') && '/reports/tasks');
+  const isUnknown = !!error || !may('settings:read');
+  useLayoutEffect(() => void (shopTasks.value = tasks ?? { isUnknown }), [tasks, isUnknown]);
   const hasWarning =
     tasks?.disk_space ||
     tasks?.in_maintenance ||
@@ -68,12 +70,10 @@ export function Shell({ children }) {
   /** @param {Place[]} entry */
   const group = entry => {
     const isOpen = entry.some(isHere);
-    /** @param {Place[]} counted */
-    const count = counted => counted.reduce((sum, place) => sum + (tasks?.[place.count ?? ''] ?? 0), 0);
     return html`
       <div class="side-group" data-open=${isOpen}>
         ${entry.map((place, n) => {
-          const waiting = count(n || isOpen || more ? [place] : entry);
+          const waiting = waitingIn((n || isOpen || more ? [place] : entry).flatMap(groupOf));
           return html`
             <a
               class="side-link"

@@ -3,6 +3,7 @@
 /** @type {[string, () => Promise<{ default: any }>][]} */
 export const pages = [
   ['/welcome', () => import('../pages/welcome.js')],
+  ['/start', () => import('../pages/start.js')],
   ['/orders', () => import('../pages/orders.js')],
   ['/orders/new', () => import('../pages/new-order.js')],
   ['/orders/past', () => import('../pages/past-orders.js')],
@@ -136,6 +137,8 @@ export const pages = [
   ['/sinks/:id', () => import('../pages/sink.js')],
   ['/parquet', () => import('../pages/parquet.js')],
   ['/staff', () => import('../pages/staff.js')],
+  ['/system', () => import('../pages/settings/index.js')],
+  ['/settings/all', () => import('../pages/settings/index.js')],
   ['/settings', () => import('../pages/settings.js')],
   ['/settings/checkout', () => import('../pages/settings/checkout.js')],
   ['/settings/rules', () => import('../pages/settings/checkout-rules.js')],

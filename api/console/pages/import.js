@@ -6,6 +6,7 @@ import { get, Problem, refresh, send, sendFile, useList, useRefreshEvery, useRes
 import { download } from '../lib/browser.js';
 import { money, number } from '../lib/format.js';
 import { t, translationOf } from '../lib/i18n.js';
+import { useOpening } from '../lib/opening.js';
 import { go, href, route } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html, useState } from '../lib/ui.js';
@@ -323,9 +324,20 @@ function Progress({ id }) {
         </div>
         ${!open && !one.undo && one.results.products.created > 0 && html`
           <${DraftsInShop} />
+          <${NextStep} />
         `}
         ${one.errors + one.warnings > 0 && seesRows && html`<${StoredIssues} id=${id} count=${one.errors + one.warnings} isOpen=${open} />`}
       `}
+    <//>
+  `;
+}
+
+function NextStep() {
+  const mode = useOpening()?.mode ?? 'OPEN';
+  if (mode === 'OPEN' || !may('settings:write')) return null;
+  return html`
+    <${Banner} text=${t('The shop is closed to visitors')}>
+      <a href=${href('/start')}>${t('Finish the setup')}</a>
     <//>
   `;
 }

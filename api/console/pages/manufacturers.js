@@ -19,7 +19,7 @@ import { DataTable } from '../components/table.js';
 /** @typedef {import('../components/form.js').Binder} Binder */
 
 const PATH = '/manufacturers';
-const NOBODY = { name: '', postal_address: '', electronic_address: '' };
+export const NOBODY = { name: '', postal_address: '', electronic_address: '' };
 
 export default function Manufacturers() {
   const [edited, edit] = useState(/** @type {Partial<Manufacturer> | null} */ (null));
@@ -76,29 +76,42 @@ const partyFields = (field, at, nameLabel) => html`
   <${Text} ...${field(`${at}electronic_address`, t('E-mail address or contact page'))} />
 `;
 
-/** @param {{ of: Partial<Manufacturer>, onClose: () => void }} props */
-function Editor({ of, onClose }) {
-  /** @param {Manufacturer & { isForeign: boolean }} values */
-  const write = ({ name, postal_address, electronic_address, country, responsible_person, isForeign }) => {
-    const body = { name, postal_address, electronic_address, country, responsible_person: isForeign ? responsible_person : null };
-    return of.id ? send('PATCH', `${PATH}/${of.id}`, body, { version: of.version }) : send('POST', PATH, body);
-  };
-  return html`
-    <${FormDialog}
-      title=${of.name || t('New manufacturer')}
-      initial=${{ ...of, isForeign: !!of.responsible_person, responsible_person: of.responsible_person ?? NOBODY }}
-      required=${Object.keys(NOBODY)}
-      write=${write}
-      onClose=${onClose}>
-      ${(/** @type {Binder} */ field, /** @type {{ isForeign: boolean }} */ values) => html`
-        ${partyFields(field, '', t('Name'))}
-        <${Optional} ...${field('country', t('Country or region'))} none=${t('Choose…')} options=${countries()} />
-        <${Check}
-          ...${field('isForeign', t('The manufacturer is outside the EU'))}
-          help=${t('A manufacturer outside the EU needs a responsible person in it.')}
-        />
-        ${values.isForeign && partyFields(field, 'responsible_person/', t('Responsible person in the EU'))}
-      `}
-    <//>
-  `;
+/** @typedef {Manufacturer & { isForeign: boolean }} Draft */
+
+/** @param {Binder} field @param {Draft} values */
+export const manufacturerFields = (field, values) => html`
+  ${partyFields(field, '', t('Name'))}
+  <${Optional} ...${field('country', t('Country or region'))} none=${t('Choose…')} options=${countries()} />
+  <${Check}
+    ...${field('isForeign', t('The manufacturer is outside the EU'))}
+    help=${t('A manufacturer outside the EU needs a responsible person in it.')}
+  />
+  ${values.isForeign && partyFields(field, 'responsible_person/', t('Responsible person in the EU'))}
+`;
+
+/** @param {Draft} values */
+export function saveManufacturer({
+  id,
+  version,
+  name,
+  postal_address,
+  electronic_address,
+  country,
+  responsible_person,
+  isForeign,
+}) {
+  const body = { name, postal_address, electronic_address, country, responsible_person: isForeign ? responsible_person : null };
+  return id ? send('PATCH', `${PATH}/${id}`, body, { version }) : send('POST', PATH, body);
 }
+
+/** @param {{ of: Partial<Manufacturer>, onClose: () => void }} props */
+const Editor = ({ of, onClose }) => html`
+  <${FormDialog}
+    title=${of.name || t('New manufacturer')}
+    initial=${{ ...of, isForeign: !!of.responsible_person, responsible_person: of.responsible_person ?? NOBODY }}
+    required=${Object.keys(NOBODY)}
+    write=${saveManufacturer}
+    onClose=${onClose}>
+    ${manufacturerFields}
+  <//>
+`;

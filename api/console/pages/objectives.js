@@ -109,7 +109,7 @@ function Objective({ of }) {
   const amount = (/** @type {number} */ value) => (of.name === 'availability' ? duration(value) : number(Math.floor(value)));
   const isMissed = of.budget_remaining < 0;
   const use = { used: amount(of.bad), budget: amount(of.budget) };
-  const text = isMissed ? t('Budget exceeded: {used} of {budget}', use) : t('Budget used: {used} of {budget}', use);
+  const text = isMissed ? t('Target missed: {used} affected, {budget} allowed', use) : t('Budget used: {used} of {budget}', use);
   return html`
     <div class="objective">
       <span>${names[of.name]}</span>

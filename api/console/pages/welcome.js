@@ -5,7 +5,7 @@ import { allCurrencies, CURRENCY_OF } from '../lib/currencies.js';
 import { digits, time } from '../lib/format.js';
 import { shopLanguages, t } from '../lib/i18n.js';
 import { countries, regionsOf } from '../lib/regions.js';
-import { html, useEffect, useState } from '../lib/ui.js';
+import { html, useEffect, useRef, useState } from '../lib/ui.js';
 import { Icon } from '../components/basic.js';
 import { paymentMethods } from '../components/choices.js';
 import { tidy, useWrite } from '../components/edit.js';
@@ -20,8 +20,6 @@ import { likelyCountry, likelyZone, ownAddress, setUp, zoneOptions } from './tod
 
 /** @typedef {import('../types').SetupProposal} Proposal */
 /** @typedef {{ field: import('../components/form.js').Binder, values: any, proposal: Proposal }} LineProps */
-
-const leave = () => location.replace('#/');
 
 /** @param {Proposal} proposal */
 const defaultsOf = ({ country, language, currency, time_zone, tax, shipping, payment }) => ({
@@ -51,6 +49,8 @@ export default function Welcome() {
   const { data: proposal, error, loading } = useResource('/setup/proposal', place);
   const [edits, setEdits] = useState(/** @type {Record<string, any>} */ ({}));
   const [sent, setSent] = useState({});
+  const next = useRef('#/');
+  const leave = () => location.replace(next.current);
   const { busy, problem, run } = useWrite(leave);
   useEffect(() => {
     document.title = `${t('Set up shop')} · Agora`;
@@ -78,9 +78,10 @@ export default function Welcome() {
     const fee_minor = digits(currency) === digits(values.currency) ? values.shipping.fee_minor : null;
     setEdits({ ...edits, currency, shipping: { ...values.shipping, fee_minor } });
   };
-  /** @param {Event} event */
+  /** @param {SubmitEvent} event */
   const submit = event => {
     event.preventDefault();
+    next.current = event.submitter?.dataset.next ?? '#/';
     setSent(edits);
     run(() => setUp(requestOf(tidy(values))), t('Your shop is set up'));
   };
@@ -126,6 +127,9 @@ export default function Welcome() {
             <button class="btn" data-kind="main" data-size="l" aria-busy=${busy} disabled=${busy || loading}>
               ${t('Set up shop')}
               <${Icon} name=${busy ? 'loader-circle' : 'arrow-right'} />
+            </button>
+            <button class="btn" data-next="#/import?kind=PRODUCTS" disabled=${busy || loading}>
+              ${t('Set up and import products')}
             </button>
             <a class="small dim" href="#/" onClick=${() => sessionStorage.setItem('agora.welcomed', 'yes')}>
               ${t('Look around first')}

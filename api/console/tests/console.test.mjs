@@ -388,6 +388,7 @@ test('on a phone, every page is reachable and an order opens', async () => {
   await page.locator('tbody tr').first().tap();
   await page.locator('.steps').waitFor();
   await page.getByRole('button', { name: 'More', exact: true }).tap();
+  await page.getByRole('link', { name: 'System' }).tap();
   await page.getByRole('link', { name: 'Cluster' }).tap();
   await page.getByRole('heading', { level: 1, name: 'Cluster' }).waitFor();
 });
@@ -423,7 +424,7 @@ test('people see only what their role allows', async () => {
   await open('/orders');
   await settled();
   const places = await page.getByRole('navigation', { name: 'Console' }).first().getByRole('link').allInnerTexts();
-  assert.ok(places.some(name => name.startsWith('Orders')) && !places.some(name => /Staff|Cluster/.test(name)), String(places));
+  assert.ok(places.some(name => name.startsWith('Orders')) && !places.some(name => /Staff|System/.test(name)), String(places));
 });
 
 test('the menu shows the places of one entry, the palette finds settings, and technical details are a choice', async () => {
@@ -433,7 +434,7 @@ test('the menu shows the places of one entry, the palette finds settings, and te
   await settled();
   const links = page.getByRole('navigation', { name: 'Console' }).first().getByRole('link');
   const names = String(await links.allInnerTexts());
-  assert.ok(names.includes('After-sales') && !names.includes('Ledger'), names);
+  assert.ok(names.includes('After-sales') && !names.includes('Accounting'), names);
   const { y, height } = await links.filter({ hasText: 'Settings' }).boundingBox();
   assert.ok(y + height < 650);
   assert.equal(await page.locator('.index, .pulse').count(), 0);
@@ -441,12 +442,21 @@ test('the menu shows the places of one entry, the palette finds settings, and te
   await page.getByText('Show technical details').click();
   await page.locator('.pulse .index').waitFor();
 
-  await links.filter({ hasText: 'Cluster' }).click();
-  await links.filter({ hasText: 'Maintenance' }).click();
-  assert.equal(await links.filter({ hasText: 'Staff' }).count(), 0);
+  const listed = name => page.locator('.settings-index').getByText(name, { exact: true });
+  await links.filter({ hasText: 'System' }).click();
+  await listed('Maintenance').waitFor();
+  assert.equal(await listed('Staff').count(), 0);
   await links.filter({ hasText: 'Settings' }).click();
-  await links.filter({ hasText: 'Staff' }).waitFor();
-  assert.equal(await links.filter({ hasText: 'Maintenance' }).count(), 0);
+  await listed('Staff').waitFor();
+  assert.equal(await listed('Maintenance').count(), 0);
+
+  await page.getByLabel('Search the settings').fill('s3 Restore');
+  await listed('Backups').click();
+  await page.locator('.back', { hasText: 'System' }).waitFor();
+  await page.keyboard.press('Control+k');
+  await dialog().getByRole('combobox').fill('smtp');
+  await page.getByRole('option', { name: /^E-mail and other channels/ }).click();
+  await page.waitForURL('**/notifications/channels');
 
   await page.keyboard.press('Control+k');
   await dialog().getByRole('combobox').fill('vat');
@@ -563,6 +573,8 @@ const everyPage = () => [
   '/changes',
   '/staff',
   '/settings',
+  '/settings/all',
+  '/system',
   '/me',
   '/components',
   '/nowhere',

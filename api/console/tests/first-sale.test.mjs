@@ -15,8 +15,10 @@ import { fillBucket, startBucket } from './bucket.mjs';
 import { expectFailures, fill, see } from './buyer.mjs';
 
 const INPUTS_MAX = 25;
+/** With look, mail, invoices and the duties of Germany. */
+const COMPLETE_INPUTS_MAX = 35;
+const MENU_ENTRIES_MAX = 25;
 const options = { skip: !process.env.AGORA_NODE && 'set AGORA_NODE to the program', timeout: 120_000 };
-const chinese = { ...readTexts('zh-CN', 'console-start'), ...readTexts('zh-CN', 'console') };
 
 const isFree = port =>
   new Promise(done => {
@@ -26,8 +28,8 @@ const isFree = port =>
 
 const newFolder = () => mkdtempSync(join(tmpdir(), 'agora-first-sale-'));
 
-/** Runs the command until the end of a test, and returns the link that it prints. */
-async function runShop(running, dir = newFolder()) {
+/** Runs the command until the end of a test, and returns the link that it prints. A `setting` takes a restart. */
+async function runShop(running, dir = newFolder(), setting = '') {
   // Below the ports of outgoing connections. The node also takes the next one.
   let port = 32_000;
   while (!(await isFree(port)) || !(await isFree(port + 1))) assert.ok((port += 2) < 32_766, 'no free port');
@@ -38,9 +40,17 @@ async function runShop(running, dir = newFolder()) {
   running.after(async () => {
     node.kill('SIGKILL');
     await ended;
-    rmSync(dir, { recursive: true });
+    if (!setting) rmSync(dir, { recursive: true });
   });
-  for await (const line of createInterface(node.stdout)) if (line.includes('?owner=')) return new URL(line.trim());
+  for await (const line of createInterface(node.stdout)) {
+    if (!line.includes('?owner=')) continue;
+    if (!setting) return new URL(line.trim());
+
+    execFileSync(process.env.AGORA_NODE, ['config', 'set', setting, '--config', join(dir, 'shop.toml')]);
+    node.kill();
+    await ended;
+    return runShop(running, dir);
+  }
   assert.fail('`agora run` has printed no link');
 }
 
@@ -65,7 +75,7 @@ async function recordInputs(inputs) {
   await context.exposeFunction('recordInput', what => inputs.push(what));
   await context.addInitScript(() => {
     const record = ({ type, target }) => {
-      if (type === 'input' && target.matches('textarea') && location.hash === '#/shop/legal') return;
+      if (type === 'input' && target.matches('textarea') && ['#/shop/legal', '#/start'].includes(location.hash)) return;
       globalThis.recordInput(`${type} ${(target.labels?.[0] ?? target).textContent.trim()}`);
     };
     for (const type of ['click', 'keydown', 'input']) addEventListener(type, record, true);
@@ -130,7 +140,7 @@ async function buy(buyer, { name, region, address, language, amounts }, legalTex
   await buyer.locator('main button[data-kind=main]').first().click();
   await buyer.waitForFunction(() => localStorage.getItem('agora.shop.units') === '1');
   await buyer.goto(new URL('/checkout', buyer.url()).href);
-  const fields = { email: 'ada@example.com', name: 'Ada', 'street-address': 'Road 1', ...address };
+  const fields = { email: 'ada@example.com', name: 'Ada', 'address-line1': 'Road 1', ...address };
   if (region) await buyer.locator('[autocomplete=address-level1]').selectOption(region);
   for (const [kind, text] of Object.entries(fields)) await buyer.locator(`[autocomplete=${kind}]`).fill(text);
   for (const amount of Object.values(amounts)) await buyer.locator('main').getByText(amount).first().waitFor();
@@ -140,7 +150,8 @@ async function buy(buyer, { name, region, address, language, amounts }, legalTex
 
 for (const [kind, shop] of Object.entries(SHOPS))
   test(`${kind} shop has its first paid order after at most ${INPUTS_MAX} inputs`, options, async running => {
-    const t = text => (shop.language === 'zh-CN' ? chinese[text] : text.split('|').at(-1));
+    const texts = { ...readTexts(shop.language, 'console-start'), ...readTexts(shop.language, 'console') };
+    const t = text => texts[text]?.other ?? texts[text] ?? text.split('|').at(-1);
     const press = name => page.getByRole('button', { name, exact: true }).click();
     const follow = text =>
       page
@@ -160,7 +171,7 @@ for (const [kind, shop] of Object.entries(SHOPS))
 
     await follow('Import products');
     await page.setInputFiles('input[type=file]', { name: 'products.csv', mimeType: 'text/csv', buffer: Buffer.from(PRODUCTS) });
-    await page.getByLabel(shop.language === 'zh-CN' ? t('Currency') : /currency/i).selectOption(shop.currency);
+    await page.getByLabel(t('Currency')).selectOption(shop.currency);
     await press(t('Import {n} product|Import {n} products').replace('{n}', 2));
     await page.locator('h1 + .badge').getByText(t('Completed'), { exact: true }).waitFor();
     await follow('Today');
@@ -200,6 +211,125 @@ for (const [kind, shop] of Object.entries(SHOPS))
     running.diagnostic(`${inputs.length} inputs: ${inputs.join(', ')}`);
     assert.ok(inputs.length <= INPUTS_MAX, `${inputs.length} inputs`);
   });
+
+/** Starts a mail server, and returns its port. It rejects passwords while `accepts` is false. */
+async function startMail(running, lines, accepts) {
+  const server = createServer(socket => {
+    let isData = false;
+    socket.write('220 ready\r\n');
+    createInterface(socket)
+      .on('error', () => {})
+      .on('line', line => {
+        lines.push(line);
+        if (isData && line !== '.') return;
+        isData = line === 'DATA';
+        const replies = {
+          EHLO: '250-hello\r\n250 AUTH PLAIN',
+          AUTH: accepts() ? '235 ok' : '535 wrong password',
+          DATA: '354 send',
+        };
+        socket.write(`${replies[line.slice(0, 4)] ?? '250 ok'}\r\n`);
+      });
+  }).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  running.after(() => server.close());
+  return server.address().port;
+}
+
+test(`a German shop fulfils its duties and is paid after at most ${COMPLETE_INPUTS_MAX} inputs`, options, async running => {
+  const shop = SHOPS['a German'];
+  const press = name => page.getByRole('button', { name, exact: true }).click();
+  const read = path => page.evaluate(async to => (await (await import('/console/lib/api.js')).get(to)).body, path);
+  const inputs = ['the command', 'its link'];
+  const link = await runShop(running, newFolder(), 'notifications.private_networks=allow');
+  await visit({ ...shop.place, locale: 'en-GB', bypassCSP: true }, '', link.origin);
+  await recordInputs(inputs);
+
+  // Unlike a provider's server, this one is private, on an unusual port and without TLS.
+  const mail = [];
+  let accepts = false;
+  const port = String(await startMail(running, mail, () => accepts));
+  await page.route('**/notification-channels', route => {
+    const body = route.request().postDataJSON();
+    return route.continue(body ? { postData: { ...body, settings: { ...body.settings, port, security: 'NONE' } } } : {});
+  });
+
+  await becomeOwner(link);
+  await fill('Name of the shop', shop.name);
+  await fill('Bank details', shop.bank);
+  await press('Set up and import products');
+
+  const vendors = ['Uji', 'Dibru', 'Yixing'];
+  const cells = ['Vendor,Variant Compare At Price', ...vendors.map(name => `${name},120.00`)];
+  const rows = [...PRODUCTS.split('\n'), 'pot,Pot,Title,Default Title,POT,shopify,20,30.00,active'];
+  const buffer = Buffer.from(rows.map((row, n) => `${row},${cells[n]}`).join('\n'));
+  await page.setInputFiles('input[type=file]', { name: 'products.csv', mimeType: 'text/csv', buffer });
+  await page.getByLabel('crossed out').selectOption('recommended');
+  await press('Import 3 products');
+  await page.getByRole('link', { name: 'Finish the setup' }).click();
+
+  const picture = { name: 'picture.png', mimeType: 'image/png', buffer: await page.locator('.brand').screenshot() };
+  for (const label of ['Logo', 'Notice on the legal guarantee']) {
+    await page.getByLabel(label, { exact: true }).setInputFiles(picture);
+    await page.getByRole('button', { name: `Remove ${label}` }).waitFor();
+  }
+  await page.getByRole('button', { name: 'Atelier' }).click();
+  const fields = {
+    'Public address of the shop': link.origin,
+    'Legal name': 'Teehaus GmbH',
+    'Street and number': 'Teeweg 1',
+    'Postal code': '80331',
+    City: 'München',
+    'VAT ID': 'DE136695976',
+    'Mail server': '127.0.0.1',
+    Password: 'of the mailbox',
+    'Latest delivery': '3',
+  };
+  for (const [label, text] of Object.entries(fields)) await fill(label, text);
+  for (const name of vendors) {
+    await page.getByRole('region', { name }).getByLabel('Postal address').fill('Hafen 1, 20457 Hamburg, Deutschland');
+    await page.getByRole('region', { name }).getByLabel('E-mail address').fill('maker@example.com');
+  }
+  const boxes = await page.locator('main textarea').all();
+  const legalTexts = boxes.map((_, n) => `Legal text ${n}`);
+  for (const [n, box] of boxes.entries()) await box.fill(legalTexts[n]);
+  await assertAccessible('/start');
+
+  // A rejected password keeps the shop closed. This attempt is not counted.
+  await press('Save and open the shop');
+  await see('The others are saved.');
+  assert.deepEqual(await page.locator('main h2').allInnerTexts(), ['E-mail (SMTP)']);
+  assert.notEqual((await read('/config/opening')).mode, 'OPEN');
+  expectFailures(/status of/);
+  inputs.pop();
+
+  accepts = true;
+  await press('Save and open the shop');
+  await said('Your shop is open');
+  assert.ok((await read('/setup/checklist')).is_ready && (await read('/config/invoices')).enabled);
+
+  await buy(await stranger(running, link.origin, shop.place), shop, legalTexts);
+  await page.getByRole('region', { name: 'Latest orders' }).locator('a.row').click();
+  await press('Confirm payment');
+  await dialog().locator('[data-kind=main]').click();
+  await said('Payment received');
+  assert.equal((await read('/orders')).data[0].status, 'PAID');
+  while (!mail.includes('RCPT TO:<ada@example.com>')) await page.waitForTimeout(50);
+
+  const entries = await page.locator('.side-link .cut').allTextContents();
+  running.diagnostic(`${inputs.length} inputs: ${inputs.join(', ')}; ${entries.length} entries: ${entries.join(', ')}`);
+  assert.ok(inputs.length <= COMPLETE_INPUTS_MAX && entries.length <= MENU_ENTRIES_MAX);
+  assert.doesNotMatch(String(entries), /Agents|Cluster|Gift cards/);
+
+  await open('/settings/all');
+  assert.doesNotMatch(await page.locator('main').innerText(), /WeChat|Alipay|Baidu|fapiao/);
+  await page.getByRole('link', { name: 'Agents Not in use' }).click();
+  await page.getByLabel('Work with agents').check();
+  await press('Save');
+  await said('Saved');
+  await open('/');
+  await page.locator('.side-link', { hasText: 'Agents' }).waitFor();
+});
 
 test(
   'what the first screen leaves open stays on the checklist, and a password or a preview admits visitors',

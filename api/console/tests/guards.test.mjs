@@ -29,6 +29,7 @@ test('an owner sets limits, and a buyer reads why an order is not possible', asy
   await visit({ bypassCSP: true });
   await signIn();
   await open('/settings/checkout');
+  await page.getByText('Protection against abuse').click();
   await fill('Stock that unpaid orders may hold', '50');
   await fill('Units of one item per order', '8');
   await page.getByLabel('Add a country').selectOption('CN');

@@ -68,6 +68,7 @@ test('a guest buys and pays, staff refund one of two items and close the day wit
   await follow('Refund');
   await badge('Refunded');
 
+  await follow('Accounting');
   await follow('Reconciliation');
   await press('Reconcile');
   await dialog().getByLabel('Provider').selectOption('mock');
@@ -80,7 +81,7 @@ test('a guest buys and pays, staff refund one of two items and close the day wit
   await press('Close the day');
   await confirm('Close the day');
   await badge('Day closed');
-  await follow('Ledger');
+  await follow('Accounting');
   await badge(/^Balanced/);
   await follow('Clearing: Demo payment');
   await see(/Credit\s*Clearing: Demo payment\s*¥90.00/);
@@ -196,6 +197,7 @@ test('a payment of the wrong amount becomes a dead letter and a difference', asy
   await button('Send again').first().click();
   await said('Queued again');
   await follow('Finance');
+  await follow('Accounting');
   await follow('Reconciliation');
   await press('Reconcile');
   await dialog().getByLabel('Provider').selectOption('mock');

@@ -108,7 +108,7 @@ test('the range and the comparison stay from one report to the next, by tab, men
     await page.getByRole('heading', { level: 1, name }).waitFor();
     assert.equal(new URL(page.url()).hash, `#/reports/${path}?range=last_month&compare=previous_year`);
   };
-  assert.equal(await menu.getByRole('link').count(), 5);
+  assert.equal(await menu.getByRole('link').count(), 4);
   await page.getByRole('navigation', { name: 'Reports' }).getByText('Tax report').click();
   await arrive('tax', 'Tax report');
   await menu.getByText('Stock planning').click();

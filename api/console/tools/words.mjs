@@ -19,7 +19,7 @@ function textsOf(files) {
     if (/basic\.js$/.test(file))
       for (const [, text] of source.matchAll(/: \['([A-Z][^']*)', '\w*', '\w+'\]/g)) used.set(text, file);
     if (/places\.js$/.test(file))
-      for (const [, label] of source.matchAll(/(?:label: |reports\()'([A-Z][^']*)'/g)) used.set(label, file);
+      for (const [, label] of source.matchAll(/(?:label: |reports\(|grouped\()'([A-Z][^']*)'/g)) used.set(label, file);
   }
   return used;
 }

@@ -206,7 +206,7 @@ impl Copier<'_> {
             }
             let product: Product = rows.content(owner)?.context("the product of a SKU is missing")?;
             pending.extend(product.variants.iter().map(|variant| variant.sku_id));
-            for category in rows.with_ancestors(&product.category_ids)? {
+            for category in rows.with_ancestors(&product.all_categories())? {
                 if let Some(content) = rows.content::<Category>(category)?.filter(|_| documents.insert(category)) {
                     self.document(category, &content)?;
                 }

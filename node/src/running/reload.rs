@@ -167,7 +167,7 @@ impl ConfigFile for RunningConfig {
         let of_host = host.iter().flat_map(HostFacts::findings);
 
         let lacks_certificate = !values.revealed("http.public").trim().is_empty() && !self.tls.can_serve_https();
-        let message = "buyers cannot connect, because no certificate has been issued yet: see Cluster → Certificate \
+        let message = "buyers cannot connect, because no certificate has been issued yet: see System → Certificate \
                        in the console, or GET /api/v2/cluster/certificate";
         let of_acme = lacks_certificate.then(|| ConfigFinding::new("acme", message));
 

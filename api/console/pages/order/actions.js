@@ -6,6 +6,7 @@ import { money, now } from '../../lib/format.js';
 import { t } from '../../lib/i18n.js';
 import { hasOpenCase, isRefundable, isToShip, isUnpaid, mayHaveCase } from '../../lib/orders.js';
 import { isManual } from '../../lib/payments.js';
+import { isInUse } from '../../lib/places.js';
 import { href } from '../../lib/router.js';
 import { may } from '../../lib/session.js';
 import { html, useState } from '../../lib/ui.js';
@@ -138,7 +139,7 @@ function payments(order, methods = []) {
     },
     {
       path: 'gift-cards',
-      when: isUnpaid(order) || order.status === 'AWAITING_BALANCE',
+      when: isInUse('GIFT_CARDS') && (isUnpaid(order) || order.status === 'AWAITING_BALANCE'),
       icon: 'gift',
       label: t('Use a gift card'),
       required: ['code'],

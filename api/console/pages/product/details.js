@@ -42,7 +42,7 @@ export function Details({ editor: { values, field, input, set } }) {
   const tax = useSetting('/config/tax');
   const hasDownload = values.variants?.some((/** @type {any} */ one) => one.needs_shipping === false);
   return html`
-    <${Categories} of=${values.category_ids} set=${set} />
+    <${Categories} of=${values.category_ids} matched=${values.matched_category_ids} set=${set} />
     <${Card} title=${t('Details')}>
       <div class="stack">
         <${Parsed} ...${field('tags', t('Tags'))} help=${t('Separate them with commas.')} show=${join} read=${split} />
@@ -69,8 +69,8 @@ export function Details({ editor: { values, field, input, set } }) {
   `;
 }
 
-/** @param {{ of: string[], set: (some: object) => void }} props */
-function Categories({ of, set }) {
+/** @param {{ of: string[], matched?: string[], set: (some: object) => void }} props */
+function Categories({ of, matched, set }) {
   const { data: tree } = useList('/categories/tree');
   return html`
     <${Card} title=${t('Categories')}>
@@ -84,6 +84,7 @@ function Categories({ of, set }) {
           <div key=${one.id} style=${{ paddingInlineStart: `${(one.depth - 1) * 1.25}rem` }}>
             <${Check}
               label=${one.name}
+              help=${matched?.includes(one.id) && t('Included by its condition')}
               value=${of.includes(one.id)}
               onInput=${(/** @type {boolean} */ on) =>
                 set({ category_ids: on ? [...of, one.id] : of.filter(id => id !== one.id) })

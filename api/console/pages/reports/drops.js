@@ -12,7 +12,6 @@ import { methodName } from '../../components/payments.js';
 import { Banner, Empty, Loading } from '../../components/state.js';
 import { DataTable } from '../../components/table.js';
 import { dropTitle } from '../today/figures.js';
-import { ReportTabs } from './frame.js';
 
 /** @typedef {import('../../types').SalesDrop} SalesDrop */
 
@@ -65,7 +64,6 @@ export default function Drops() {
   ];
   return html`
     <${Page} title=${t('Unusual drops')} note=${'\u00a0'} call=${{ path: PATH }}>
-      <${ReportTabs} />
       <p class="small dim">
         ${t('Every 15 minutes, the last hours and days are compared with the same times of the four weeks before.')}
       </p>

@@ -8,15 +8,14 @@ import { get, useRefreshEvery } from '../../lib/api.js';
 import { download } from '../../lib/browser.js';
 import { today, zone } from '../../lib/format.js';
 import { t } from '../../lib/i18n.js';
-import { placeHref, placeOf, places } from '../../lib/places.js';
-import { route, setQuery } from '../../lib/router.js';
+import { setQuery } from '../../lib/router.js';
 import { session } from '../../lib/session.js';
 import { html, useState } from '../../lib/ui.js';
 import { AsOfChoice, pastText } from '../../components/as-of.js';
 import { Icon } from '../../components/basic.js';
 import { Segments, Select, Text } from '../../components/fields.js';
 import { Item, Menu } from '../../components/overlay.js';
-import { Page, TabRow, UnloadedCard } from '../../components/page.js';
+import { Page, UnloadedCard } from '../../components/page.js';
 import { Banner } from '../../components/state.js';
 import { toast } from '../../components/toast.js';
 import { ScopeLine } from '../staff/report-scope.js';
@@ -103,27 +102,10 @@ export const Choice = ({ name, ...more }) => html`
   <${Select} unseen ...${more} onInput=${(/** @type {string} */ next) => setQuery({ [name]: next })} />
 `;
 
-/** Links to the reports that share an entry of the menu with this one. */
-export function ReportTabs() {
-  const here = placeOf(route.value.path);
-  const tabs = places().filter(place => place.group === here?.group);
-  if (!here?.group || tabs.length < 2) return null;
-  return html`
-    <${TabRow} label=${t(here.group)}>
-      ${tabs.map(place => html`
-        <a href=${placeHref(place.path)} aria-current=${place === here ? 'page' : undefined}>
-          ${t(place.label)}
-        </a>
-      `)}
-    <//>
-  `;
-}
-
 function ScopeBanner() {
   const scope = session.value?.report_scope;
   const text = html`
-    ${t('These figures cover only the part of the shop that you may see.')}${' '}
-    ${scope && html`<${ScopeLine} of=${scope} />`}
+    ${t('These figures cover only the part of the shop that you may see.')} ${scope && html`<${ScopeLine} of=${scope} />`}
   `;
   return html`<${Banner} text=${text} />`;
 }
@@ -184,7 +166,6 @@ export function ReportFrame({
           ${actions} ${file && html`<${ReportExport} path=${path} query=${file} />`}
         `
       }>
-      <${ReportTabs} />
       <div class="btn-row report-tools">
         ${!without.includes('range') && html`
           <${Menu} title=${t('Period')} label=${menuLabel('calendar', chosenRange().name)}>

@@ -69,36 +69,41 @@ export function CashCurrencies({ values, field, input, set }) {
 /** @param {Editor} editor */
 export const BuyerLimits = ({ input }) => html`
   <${FieldCard} title=${t('Limits for buyers')} note=${t('not for staff and programs')}>
-    ${input('unpaid_share_max_bps', t('Stock that unpaid orders may hold'), {
-      placeholder: t('No limit'),
-      help: t(
-        'Per item; 5 units are always allowed. Beyond that, buyers must pay at once instead of by transfer or on delivery.',
-      ),
-    })}
-    ${input('unpaid_allowance_units', t('Units that can always be bought without online payment'), {
-      placeholder: '5',
-      help: t('Per item and network, if you have no online payment. One unpaid order can hold a stock of this size.'),
-    })}
-    ${input('unpaid_orders_per_network_max', t('Unpaid orders of guests per network address'), {
-      help: t('If empty: 10 for each e-mail address. Customers who sign in can always have 10.'),
-    })}
-    ${input('abandoned_holds_max', t('Times a day that one network may hold an item’s stock and not pay'), {
-      placeholder: t('No limit'),
-      help: t('Then it can’t order that item until the next day. Transfers and cash on delivery count for up to 30 days.'),
-    })}
     ${input('line_quantity_max', t('Units of one item per order'), { placeholder: t('No limit') })}
     ${input('coupons_per_order_max', t('Coupons per order'), {
       placeholder: t('No limit'),
       help: t('Coupons for free shipping do not count.'),
     })}
-    ${input('free_skus_blocked', t('Items priced at 0 are only given as gifts'), {
-      help: t('Has no effect while free orders are allowed under Pricing.'),
-    })}
-    ${input('paused_shipping_blocked', t('No orders while all shipping is paused'))}
-    ${input('unproven_profiles_removed', t('Password resets remove unconfirmed details'), {
-      help: t(
-        'Unless the buyer recognises them. A stranger may have saved a delivery address. The storefront always asks; this is for other front ends.',
-      ),
-    })}
+    <details class="more">
+      <summary>${t('Protection against abuse')}</summary>
+      <div class="stack">
+        ${input('unpaid_share_max_bps', t('Stock that unpaid orders may hold'), {
+          placeholder: t('No limit'),
+          help: t(
+            'Per item; 5 units are always allowed. Beyond that, buyers must pay at once instead of by transfer or on delivery.',
+          ),
+        })}
+        ${input('unpaid_allowance_units', t('Units that can always be bought without online payment'), {
+          placeholder: '5',
+          help: t('Per item and network, if you have no online payment. One unpaid order can hold a stock of this size.'),
+        })}
+        ${input('unpaid_orders_per_network_max', t('Unpaid orders of guests per network address'), {
+          help: t('If empty: 10 for each e-mail address. Customers who sign in can always have 10.'),
+        })}
+        ${input('abandoned_holds_max', t('Times a day that one network may hold an item’s stock and not pay'), {
+          placeholder: t('No limit'),
+          help: t('Then it can’t order that item until the next day. Transfers and cash on delivery count for up to 30 days.'),
+        })}
+        ${input('free_skus_blocked', t('Items priced at 0 are only given as gifts'), {
+          help: t('Has no effect while free orders are allowed under Pricing.'),
+        })}
+        ${input('paused_shipping_blocked', t('No orders while all shipping is paused'))}
+        ${input('unproven_profiles_removed', t('Password resets remove unconfirmed details'), {
+          help: t(
+            'Unless the buyer recognises them. A stranger may have saved a delivery address. The storefront always asks; this is for other front ends.',
+          ),
+        })}
+      </div>
+    </details>
   <//>
 `;

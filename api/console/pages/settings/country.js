@@ -23,6 +23,18 @@ const NOTICE_URL =
   'https://commission.europa.eu/publications/practical-guidelines-and-high-resolution-vector-files-eu-notice-and-label-product-guarantees_en';
 const NEW_RIGHT = { days: 14, return_days: 14, refunds_shipping: true, ends_on_working_day: true };
 
+/** @param {import('../../components/form.js').Binder} field */
+export const guaranteeField = field => html`
+  <${PictureField}
+    ...${field('guarantee_picture', t('Notice on the legal guarantee'))}
+    help=${t('Upload the European Commission’s notice in your language, unchanged and in colour. The checkout shows it.')}
+    prepare=${(/** @type {File} */ file) => Promise.resolve(file)}
+  />
+  <a class="link small" href=${NOTICE_URL} target="_blank" rel="noreferrer">
+    ${t('Get the notice from the European Commission')}
+  </a>
+`;
+
 function CountryFile() {
   const { data: applied, error } = useResource('/setup/country');
   const country = useResource('/config/trade').data?.country;
@@ -106,18 +118,7 @@ function Form({ values, field, input, set }) {
         ${input('delivery_times', names.delivery_times, box)}
         ${shows(saved.product_safety) && input('product_safety', names.product_safety, box)}
         ${shows(saved.guarantee_notice) && input('guarantee_notice', names.guarantee_notice, box)}
-        ${(values.guarantee_notice || values.guarantee_picture) && html`
-          <${PictureField}
-            ...${field('guarantee_picture', t('Notice on the legal guarantee'))}
-            help=${t(
-              'Upload the European Commission’s notice in your language, unchanged and in colour. The checkout shows it.',
-            )}
-            prepare=${(/** @type {File} */ file) => Promise.resolve(file)}
-          />
-          <a class="link small" href=${NOTICE_URL} target="_blank" rel="noreferrer">
-            ${t('Get the notice from the European Commission')}
-          </a>
-        `}
+        ${(values.guarantee_notice || values.guarantee_picture) && guaranteeField(field)}
       <//>
     </div>
     <div class="stack">

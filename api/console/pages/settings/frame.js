@@ -8,19 +8,16 @@ import { may } from '../../lib/session.js';
 import { html, useRef } from '../../lib/ui.js';
 import { withInputs } from '../../components/declared.js';
 import { tidy, useEditor } from '../../components/edit.js';
-import { Card, Page, Tabs, UnloadedCard } from '../../components/page.js';
-import { sectionGroups } from './sections.js';
+import { Card, Page, UnloadedCard } from '../../components/page.js';
+import { allSections } from './sections.js';
 
 /** @typedef {import('../../components/declared.js').Editor} Editor */
 
 /** @param {{ path: string, editNeeds?: string, children: any }} props `path` is that of the API. */
 export function SettingsPage({ path, editNeeds = 'settings:write', children }) {
-  const [general, extensions] = sectionGroups();
-  const current = extensions.find(([to]) => to === route.value.path);
+  const title = allSections().find(one => one.path === route.value.path)?.label ?? t('Settings');
   return html`
-    <${Page} editNeeds=${editNeeds} width="narrow" title=${t('Settings')} call=${{ path }}>
-      <${Tabs} of=${[...general, [(current ?? extensions[0])[0], t('Extensions')]]} label=${t('Settings')} />
-      ${current && html`<${Tabs} of=${extensions} label=${t('Extensions')} />`}
+    <${Page} editNeeds=${editNeeds} width="narrow" title=${title} call=${{ path }}>
       ${children}
     <//>
   `;

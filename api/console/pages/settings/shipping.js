@@ -212,7 +212,7 @@ const saveIn =
     id ? send('PATCH', `${path}/${id}`, body, { version }) : send('POST', path, body);
 
 /** The API removes postcodes and delivery times only if a request names them. @param {any} template */
-function saveTemplate({ zones, ...template }) {
+export function saveTemplate({ zones, ...template }) {
   const complete = (/** @type {any} */ { postcodes = [], no_delivery, delivery_days: days, ...zone }) => {
     const max = days?.max ?? days?.min ?? null;
     const exclusion = no_delivery && postcodes.length > 0 && { no_delivery, first_fee_minor: zone.first_fee_minor ?? 0 };
@@ -222,7 +222,7 @@ function saveTemplate({ zones, ...template }) {
 }
 
 /** @param {Binder} field @param {number} at the position of the zone */
-const dayFields = (field, at) => html`
+export const dayFields = (field, at) => html`
   <div class="grid-2 whole">
     <${Count} ...${field(`zones/${at}/delivery_days/min`, t('Earliest delivery'))} help=${t('In working days.')} />
     <${Count} ...${field(`zones/${at}/delivery_days/max`, t('Latest delivery'))} />

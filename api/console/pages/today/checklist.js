@@ -140,6 +140,14 @@ export default function Checklist({ isNew }) {
           <${Tool} kind="quiet" icon="x" label=${t('Hide the checklist')} onClick=${hide} />
         `
       }>
+      ${isNew && !isSelling && html`
+        <div class="card-part line" data-wrap>
+          <p class="small dim">${t('Logo, e-mail, invoices and legal duties fit into one form. Add your products first.')}</p>
+          <a class="btn end" href=${href('/start')}>
+            ${t('Finish the setup')}
+          </a>
+        </div>
+      `}
       ${!isSelling && html`
         <div class="card-part">
           <h3 class="small dim">${t('Needed for a sale')}</h3>

@@ -7,6 +7,7 @@ mod discounts;
 mod drops;
 mod facts;
 mod losses;
+mod modules;
 mod parquet;
 mod period;
 mod planning;

@@ -50,6 +50,7 @@ use tokio::time::Instant;
 use crate::{
     busy_figures::BusyFigures,
     facts::fact_store,
+    modules::{ShopModule, modules_in_use},
     reading::{FactReading, is_too_many_rows},
     sales::{
         live::{BestSellerView, FunnelView, SalesFiguresView, SpanSales, TestSalesView},
@@ -209,6 +210,9 @@ struct TasksView {
     /// SKUs in `GET /stock?low=1`.
     #[serde(skip_serializing_if = "Option::is_none")]
     low_stock: Option<usize>,
+    /// The optional parts of the shop that are on, or have data.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    modules: Vec<ShopModule>,
     as_of_index: u64,
 }
 
@@ -372,6 +376,7 @@ async fn tasks(call: Call) -> ApiResult<Reply> {
         payouts_held: lineage.map(|lineage| rows.are_payouts_held(lineage)).transpose()?.filter(|is_held| *is_held),
         webhooks_failing: waiting::<Webhook>(&rows, Webhook::IN_TROUBLE, call.may(Permission::WebhooksRead))?,
         low_stock,
+        modules: modules_in_use(&rows, call.api.shop.rules()?.as_ref())?,
         as_of_index,
     };
     Ok(Reply::json(Success::Ok, &body).read(as_of_index, rows.staleness()))
