@@ -33,6 +33,10 @@ pub(super) fn check_languages_exist<'a>(
 pub(super) fn check_language_unused(checkout: &Checkout<'_>, id: Uid) -> FlowResult<()> {
     let rows = ReadView::of(checkout.rows.as_ref())?;
     let Some(LanguageFile { tag, name: Some(_), .. }) = rows.content(id)? else { return Ok(()) };
+    // The language may have become a built-in one since its upload.
+    if !LanguageFile::is_needed_for(tag) {
+        return Ok(());
+    }
 
     let is_offered = checkout.applied_rules()?.languages.all().any(|offered| offered == tag);
     let child = rows.document_ids::<LanguageFile>(LanguageFile::children_of(tag), None, false).next().transpose()?;

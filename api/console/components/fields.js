@@ -2,7 +2,7 @@
 
 import { t } from '../lib/i18n.js';
 import { html, useEffect, useId, useState } from '../lib/ui.js';
-import { digits, major, minor, periods } from '../lib/format.js';
+import { digits, major, minor, periods, withLocalPoint } from '../lib/format.js';
 import { Icon } from './basic.js';
 
 /** @param {{ label: string, help?: any, fault?: string, unseen?: boolean, children: (id: string, props: object) => any }} props */
@@ -129,7 +129,7 @@ export const Check = ({ label, help, fault, value, onInput, look, ...more }) => 
  */
 export function Amount({ label, value, onInput, fault, ...more }) {
   const places = digits(value.currency);
-  const shown = value.amount === undefined ? '' : major(value);
+  const shown = value.amount === undefined ? '' : withLocalPoint(major(value));
   const [text, setText] = useState(shown);
   const amount = minor(text, value.currency);
   useEffect(() => {
@@ -157,7 +157,7 @@ export function Amount({ label, value, onInput, fault, ...more }) {
       fault=${wrong || fault}
       inputmode="decimal"
       unit=${value.currency}
-      placeholder=${major({ ...value, amount: 0 })}
+      placeholder=${withLocalPoint(major({ ...value, amount: 0 }))}
       ...${more}
     />
   `;

@@ -1,6 +1,6 @@
 // Fields of rules and settings: optional numbers, times and lists. An empty field is `null`, as in the API.
 
-import { digits, fromShopTime, home, scaled, toShopTime } from '../lib/format.js';
+import { digits, fromShopTime, home, scaled, toShopTime, withLocalPoint } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { html, useEffect, useState } from '../lib/ui.js';
 import { Icon, Tool } from './basic.js';
@@ -18,7 +18,7 @@ export function Decimal({ value = null, places, padded, fault, ...more }) {
   /** @param {number | string | null} units */
   const show = units => {
     if (typeof units !== 'number') return units ?? '';
-    return padded ? (units / 10 ** places).toFixed(places) : String(units / 10 ** places);
+    return withLocalPoint(padded ? (units / 10 ** places).toFixed(places) : String(units / 10 ** places));
   };
   const read = (/** @type {string} */ text) =>
     text.trim()

@@ -335,6 +335,7 @@ function Person() {
           ${name}
         <//>
       `)}
+      ${!lang.value.startsWith('en') && html`<div class="head">${t('Built-in translations: by a language model')}</div>`}
       <hr />
       <div class="head">${t('Appearance')}</div>
       ${[

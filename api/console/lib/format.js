@@ -1,7 +1,7 @@
 // Formats money, numbers and times for display. Everywhere else, money is an integer in minor units.
 
 import { signal } from '../vendor/signals.js';
-import { lang, t } from './i18n.js';
+import { lang, language, t } from './i18n.js';
 
 /** The shop's time zone, so that all staff see the same times. Tooltips also show UTC. */
 export const zone = signal('Asia/Shanghai');
@@ -123,6 +123,9 @@ export const split = text => [...new Set(text.split(/[,，]/).map(part => part.t
 
 /** The amount as text for a field, such as "12.50". @param {import('../types').Money} money */
 export const major = ({ amount, currency }) => (amount / 10 ** digits(currency)).toFixed(digits(currency));
+
+/** Returns "12,50" for "12.50" in a language with a decimal comma. Fields read both. @param {string} text */
+export const withLocalPoint = text => (language().formats?.decimal === ',' ? text.replace('.', ',') : text);
 
 /**
  * Converts "12.5" to 1250 minor units. Returns undefined for anything else, also for too many decimals:

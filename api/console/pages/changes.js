@@ -114,11 +114,7 @@ export default function Changes() {
                 <button type="button" aria-expanded=${open === key} onClick=${() => setOpen(open === key ? '' : key)}>
                   <${Index} of=${event.index} />
                   <${Icon} name=${iconOf(event.type)} size="s" />
-                  ${words[event.type] ? html`
-                    <b class="strong nowrap">${words[event.type]}</b>
-                  ` : html`
-                    <span class="mono tiny">${event.type}</span>
-                  `}
+                  ${words[event.type] ? html`<b class="strong">${words[event.type]}</b>` : html`<span class="mono tiny">${event.type}</span>`}
                   <span class="cut dim small">${said(event)}</span>
                   <span class="end small faint nowrap">
                     ${event.actor && html`

@@ -94,10 +94,11 @@ function General({ settings }) {
         <div class="grid-2" data-wide>
           ${input('language', t('Language of the shop'), {
             value: values.language ?? '',
-            help: t(
-              'German, French, Spanish and Japanese were translated by a language model. Your own texts appear as written.',
-            ),
-            options: ['', ...Object.keys(shopLanguages)].map(code => [code, languageName(code)]),
+            help: t('Built-in languages other than English were translated by a language model.'),
+            options: [...(settings.language ? [] : ['']), ...Object.keys(shopLanguages)].map(code => [
+              code,
+              languageName(code),
+            ]),
           })}
           <div class="field" role="group" aria-labelledby="further-languages">
             <span class="label" id="further-languages">

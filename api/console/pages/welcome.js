@@ -104,7 +104,11 @@ export default function Welcome() {
                 onInput=${moveTo}
                 help=${t('Where your business is. We propose the rest from it.')}
               />
-              <${Select} ...${field('language', t('Language of the shop'))} options=${Object.entries(shopLanguages)} />
+              <${Select}
+                ...${field('language', t('Language of the shop'))}
+                options=${Object.entries(shopLanguages)}
+                help=${t('Built-in languages other than English were translated by a language model.')}
+              />
               <${Select} ...${field('currency', t('Currency'))} options=${allCurrencies(values.currency)} onInput=${chooseCurrency} />
               <${Select} ...${field('time_zone', t('Time zone'))} options=${zoneOptions(place.country, values.time_zone)} />
             </div>

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { before, test } from 'node:test';
-import { assertAccessible, dialog, open, page, signIn, visit } from './browser.mjs';
+import { assertAccessible, dialog, open, page, PHONE, signIn, visit } from './browser.mjs';
 import { button, expectFailures, fill, press, see } from './buyer.mjs';
 import { api, home, signInApi } from './shop.mjs';
 import { factsOf } from '../lib/language-facts.js';
@@ -54,39 +54,39 @@ test('a template is translated, uploaded, offered, corrected and removed', async
   context.after(() => api('PATCH', '/settings', { further_languages }, { 'if-match': '*' }));
 
   await begin();
-  await fill('Language code', 'PL');
+  await fill('Language code', 'PL-pl');
   const file = await downloaded(button('Download template'));
-  assert.deepEqual([file.tag, file.name, file.formats.decimal], ['pl', 'polski', ',']);
+  assert.deepEqual([file.tag, file.name, file.formats.decimal], ['pl-PL', 'polski (Polska)', ',']);
   assert.deepEqual(file.texts.storefront[PRODUCTS], { one: '', few: '', many: '', other: '' });
 
   const markup = `<b>Pusty</b> &amp; 'koszyk'`;
   Object.assign(file.texts.storefront, { [EMPTY]: markup, [PRODUCTS]: { ...POLISH, other: '' }, 'A former text': 'Dawny' });
   // osCommerce/oscommerce2#564
   await upload(`\ufeff${JSON.stringify(file)}`);
-  await cardOf('pl').getByText('Storefront: 2 /').waitFor();
+  await cardOf('pl-PL').getByText('Storefront: 2 /').waitFor();
   await see('storefront → A former text');
-  await cardOf('pl').getByRole('button', { name: 'Offer to buyers' }).click();
-  await cardOf('pl').getByText('Offered to buyers').waitFor();
+  await cardOf('pl-PL').getByRole('button', { name: 'Offer to buyers' }).click();
+  await cardOf('pl-PL').getByText('Offered to buyers').waitFor();
   await assertAccessible('the languages');
 
   // PrestaShop/PrestaShop#7279
   const buyer = await page.context().newPage();
-  await buyer.goto(`${home}/cart?lang=pl`);
+  await buyer.goto(`${home}/cart?lang=pl-PL`);
   await buyer.getByRole('heading', { name: markup }).waitFor();
-  await buyer.getByRole('link', { name: 'See all products' }).waitFor();
+  await buyer.getByRole('link', { name: 'Zobacz wszystkie produkty' }).waitFor();
 
   // magento/magento2#8735
-  const again = await downloaded(cardOf('pl').getByRole('button', { name: 'Download' }));
+  const again = await downloaded(cardOf('pl-PL').getByRole('button', { name: 'Download' }));
   Object.assign(again.texts.storefront, { [EMPTY]: 'Koszyk jest pusty', Cart: 'Koszyk' });
   await upload(JSON.stringify(again));
-  await cardOf('pl').getByText('Storefront: 3 /').waitFor();
+  await cardOf('pl-PL').getByText('Storefront: 3 /').waitFor();
   await buyer.reload();
   await buyer.getByRole('heading', { name: 'Koszyk jest pusty' }).waitFor();
 
-  await cardOf('pl').getByRole('button', { name: 'Stop offering' }).click();
-  await cardOf('pl').getByRole('button', { name: 'Remove' }).click();
+  await cardOf('pl-PL').getByRole('button', { name: 'Stop offering' }).click();
+  await cardOf('pl-PL').getByRole('button', { name: 'Remove' }).click();
   await dialog().getByRole('button', { name: 'Remove' }).click();
-  await cardOf('pl').waitFor({ state: 'detached' });
+  await cardOf('pl-PL').waitFor({ state: 'detached' });
 });
 
 test('corrected texts of the console appear without a reload', async context => {
@@ -106,7 +106,7 @@ test('a faulty code or file is explained, and nothing is stored', async () => {
   await fill('Language code', 'pt_br');
   assert.equal((await downloaded(button('Download template'))).tag, 'pt-BR');
 
-  const withText = text => JSON.stringify({ tag: 'pl', texts: { storefront: { Cart: 'Koszyk', [PRODUCTS]: text } } });
+  const withText = text => JSON.stringify({ tag: 'pl-PL', texts: { storefront: { Cart: 'Koszyk', [PRODUCTS]: text } } });
   for (const [content, reason] of [
     ['{"tag": "pl",}', 'This is not valid JSON'],
     [Buffer.from(withText(POLISH), 'latin1'), 'encoding UTF-8'],
@@ -122,12 +122,11 @@ test('a faulty code or file is explained, and nothing is stored', async () => {
   }
 
   expectFailures(/400/);
-  assert.ok((await api('GET', '/languages')).data.every(one => one.tag !== 'pl'));
+  assert.ok((await api('GET', '/languages')).data.every(one => one.tag !== 'pl-PL'));
 });
 
 // medusajs/medusa#11808, PrestaShop/PrestaShop#9944
 test('a number takes the plural form of the language in which the text is written', async context => {
-  await addLanguage(context, 'pl', { storefront: { [PRODUCTS]: POLISH } });
   await addLanguage(context, 'ru', {});
 
   for (const [tag, expected] of Object.entries({
@@ -149,17 +148,36 @@ test('a missing text comes from the parent, and signs in texts and values stay a
 });
 
 test('staff get the nearest language, and its gaps in English', async context => {
-  await addLanguage(context, 'zh-TW', { 'console-start': { 'Sign in': '登入' } });
+  await addLanguage(context, 'sv', { 'console-start': { 'Sign in': 'Logga in' } });
 
   for (const [locale, verb, label] of [
-    ['zh-HK', '登入', 'Password'],
+    ['sv-FI', 'Logga in', 'Password'],
+    ['zh-HK', '登入', '密碼'],
     ['zh-SG', '登录', '密码'],
-    ['de-DE', 'Sign in', 'Password'],
+    ['de-AT', 'Anmelden', 'Passwort'],
+    ['it-IT', 'Sign in', 'Password'],
   ]) {
     await visit({ locale });
     await page.getByRole('button', { name: verb, exact: true }).waitFor();
     await page.getByLabel(label, { exact: true }).waitFor();
   }
+});
+
+test('the German console fits a phone, and has its manual and decimal commas', async () => {
+  await visit(PHONE);
+  await signIn();
+  await page.evaluate(async () => (await import('/console/lib/i18n.js')).setLang('de'));
+
+  for (const path of ['/orders', '/changes', '/shop/words/languages']) {
+    await open(path);
+    assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), PHONE.viewport.width, path);
+  }
+  await cardOf('ko').getByText('Von einem Sprachmodell übersetzt').waitFor();
+
+  await open('/products/new');
+  await page.getByPlaceholder('0,00').first().waitFor();
+  await press('Hilfe');
+  await see('Ein Produkt mit Varianten anlegen');
 });
 
 test('the cart works in English if its texts cannot be loaded', async () => {

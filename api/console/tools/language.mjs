@@ -1,6 +1,6 @@
 // Begins the folder of a language in `api/texts`. Of an existing `language.json`, it renews only the plural table.
 //
-//   node tools/language.mjs pl
+//   node tools/language.mjs sv
 
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { format } from 'prettier';
@@ -9,7 +9,7 @@ import { catalogue, readTexts } from './sources.mjs';
 
 const tag = canonicalTag(process.argv[2]);
 if (!tag) {
-  console.error('expected a BCP 47 tag, such as pl or pt-BR');
+  console.error('expected a BCP 47 tag, such as sv or pt-BR');
   process.exit(1);
 }
 

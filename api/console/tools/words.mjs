@@ -99,7 +99,7 @@ function fits(key, text, plurals) {
   const categories = [...Object.keys({ ...plurals, ...text }), ...(needsOther ? ['other'] : [])];
   const isRight = (/** @type {string} */ name) =>
     agree(key, text[name]) || (name === 'one' && agree(key.split('|')[0], text.one));
-  return key.includes('{n}') && categories.every(isRight);
+  return /\{n\}|\|/.test(key) && categories.every(isRight);
 }
 
 /** A language may lack an area. Only one with a parent may lack a part of it. @param {string} tag @param {string} area */

@@ -78,7 +78,7 @@ pub fn text_fault(key: &str, text: &str, category: Plural) -> Option<String> {
 
     let (singular, plural) = text.split_once('|').filter(|_| is_counted).unwrap_or(("", text));
     let mut found = placeholders(plural);
-    found.extend((category <= Plural::Two).then_some("n"));
+    found.extend((is_counted && category <= Plural::Two).then_some("n"));
     if found == wanted && placeholders(singular).is_subset(&wanted) {
         return None;
     }

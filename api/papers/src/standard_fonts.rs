@@ -135,12 +135,25 @@ fn without_accent(c: char) -> char {
 
 #[cfg(test)]
 mod tests {
+    use agora_language::{Languages, TextArea};
+
     use super::*;
 
     #[test]
     fn each_character_is_printed_as_exactly_as_the_fonts_allow() {
         let printed: Vec<_> = encoded("Łódź Nguyễn Mỹ 茶🍵", Font::Latin).into_iter().map(|(_, bytes)| bytes).collect();
         assert_eq!(printed, [&b"L\xf3dz Nguyen My "[..], b"\x83\x36", b"?"]);
+    }
+
+    /// PrestaShop/PrestaShop#335 and #20342
+    #[test]
+    fn no_built_in_text_of_papers_becomes_a_question_mark() {
+        for language in agora_texts::install().all() {
+            for key in Languages::keys(TextArea::Papers) {
+                let text = language.text(TextArea::Papers, key);
+                assert!(text.chars().all(is_printable), "{text}");
+            }
+        }
     }
 
     #[test]

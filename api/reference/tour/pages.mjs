@@ -40,21 +40,21 @@ export async function pages(tour) {
   await tour.call('getEnquiry');
   await tour.call('deleteEnquiry');
 
-  tour.ids.tag = 'nl';
+  tour.ids.tag = 'sv';
   await tour.call('uploadLanguage', {
-    tag: 'nl',
-    name: 'Nederlands',
+    tag: 'sv',
+    name: 'Svenska',
     formats: {
-      group: '.',
+      group: ' ',
       grouped_digits_min: 4,
       decimal: ',',
-      symbol: 'BEFORE_WITH_SPACE',
-      time: '%d-%m-%Y, %H:%M',
+      symbol: 'AFTER',
+      time: '%Y-%m-%d %H:%M',
       colon: ': ',
       comma: ', ',
     },
     plurals: { one: [1] },
-    texts: { storefront: { Cart: 'Winkelwagen', '{n} product|{n} products': { one: '{n} product', other: '{n} producten' } } },
+    texts: { storefront: { Cart: 'Varukorg', '{n} product|{n} products': { one: '{n} produkt', other: '{n} produkter' } } },
   });
   await tour.call('listLanguages');
   await tour.call('getLanguageTemplate');

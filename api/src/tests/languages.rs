@@ -1,5 +1,6 @@
 //! The catalogue of texts, and uploaded languages. Comments name other shops' reports of each fault.
 
+mod built_in;
 mod error_keys;
 
 use agora_api_base::documents::own_writes::write_once;
@@ -22,6 +23,7 @@ use super::{
 
 const PRODUCTS: &str = "{n} product|{n} products";
 
+/// Returns a language that is not built in, and takes nothing from the built-in `pl`.
 fn polish(texts: Value) -> Value {
     let is_few = |n: &u32| matches!(n % 10, 2..=4) && !matches!(n % 100, 12..=14);
     let (few, many): (Vec<u32>, Vec<u32>) = (0..200).filter(|n| *n != 1).partition(is_few);
@@ -30,7 +32,7 @@ fn polish(texts: Value) -> Value {
         "time": "%d.%m.%Y, %H:%M", "colon": ": ", "comma": ", ",
     });
     let plurals = json!({"one": [1], "few": few, "many": many});
-    json!({"tag": "pl", "name": "polski", "parent": null, "formats": formats, "plurals": plurals, "texts": texts})
+    json!({"tag": "pl-PL", "name": "polski", "parent": null, "formats": formats, "plurals": plurals, "texts": texts})
 }
 
 fn other(tag: &str, parent: Option<&str>, texts: Value) -> Value {
@@ -58,6 +60,17 @@ fn remove(tag: &str) -> Ask {
 
 fn offer(tags: &[&str]) -> Ask {
     change("/settings", json!({"further_languages": tags}))
+}
+
+async fn store_unchecked(bench: &Bench, file: &LanguageFile) {
+    let request = DocumentRequest {
+        kind: LanguageFile::KIND.number,
+        id: Some(LanguageFile::id_of(file.tag)),
+        if_version: None,
+        operation: DocumentOperation::Put(json!(file).to_string()),
+    };
+    let deadline = tokio::time::Instant::now() + std::time::Duration::from_secs(30);
+    bench.state.shop.submit(write_once(&bench.state, Command::Document(request)), deadline).await.unwrap();
 }
 
 async fn html(bench: &Bench, path: &str) -> String {
@@ -122,6 +135,10 @@ fn the_number_chooses_the_form_by_the_rule_of_the_language() {
         ("fr", 0, "0 produit"),
         ("fr", 2, "2 produits"),
         ("ja", 1, "1件の商品"),
+        ("pl", 1, "1 produkt"),
+        ("pl", 12, "12 produktów"),
+        ("pl", 22, "22 produkty"),
+        ("pt-PT", 0, "0 produtos"),
     ] {
         let language = agora_texts::install().get(ShopLanguage::parse(tag).unwrap());
         assert_eq!(language.fill(TextArea::Storefront, PRODUCTS, &[("n", &count)]), expected);
@@ -141,9 +158,11 @@ async fn only_a_request_for_chinese_or_for_no_language_gets_chinese() {
 
     assert_eq!(bench.send(get("/api/v2/orders/x")).await.json()["message"], "未找到");
     for (expected, headers) in [
-        ("未找到", &["", "*", "元", "zh-CN, en", "ko, zh-TW", "ja, zh-CN;q=0.9"][..]),
-        ("Not found", &["de", "ja", "ko", "ko, *", "en-GB;q=0.9, zh", "de, EN;q=0.5", "ko, zh;q=0", "zh;q=0"]),
-        ("Nie znaleziono", &["pl", "ko, PL-pl;q=0.5"]),
+        ("未找到", &["", "*", "元", "zh-CN, en", "ko, zh-SG", "ja, zh-CN;q=0.9"][..]),
+        ("Not found", &["fr", "ja", "ko", "ko, *", "en-GB;q=0.9, zh", "fr, EN;q=0.5", "ko, zh;q=0", "zh;q=0"]),
+        ("找不到", &["ko, zh-TW", "zh-HK", "zh-MO", "zh-Hant"]),
+        ("Nicht gefunden", &["de", "de-CH, en"]),
+        ("Nie znaleziono", &["pl-PL", "ko, PL-pl;q=0.5"]),
     ] {
         for wanted in headers {
             let problem = bench.send(get("/api/v2/orders/x").header("accept-language", wanted)).await.json();
@@ -193,17 +212,17 @@ async fn a_faulty_file_is_explained_and_nothing_is_stored() {
         // medusajs/medusa#10417
         ("", "tag", json!("ptBR"), "a language tag"),
         ("", "tag", json!("cs"), "a language tag"),
-        ("", "parent", json!("pl"), "another language"),
+        ("", "parent", json!("pl-PL"), "another language"),
         ("", "parent", json!("cs"), "another language"),
     ] {
         let mut file = polish(json!({"storefront": {}, "messages": {}, "papers": {}}));
         file.pointer_mut(at).unwrap()[name] = value;
-        let problem = bench.write(put("/languages/pl", file)).await.expect(400);
+        let problem = bench.write(put("/languages/pl-PL", file)).await.expect(400);
         assert_eq!(problem["errors"][0]["pointer"], format!("{at}/{name}"));
         assert_has(&text(&problem["errors"][0]["message"]), &[message]);
     }
     bench.send(get("/api/v2/languages/ptBR/template")).await.expect(404);
-    bench.write(remove("pl")).await.expect(404);
+    bench.write(remove("pl-PL")).await.expect(404);
 
     // osCommerce/oscommerce2#564
     let good = polish(json!({"storefront": {"A former text": "Dawny"}}));
@@ -271,20 +290,20 @@ async fn large_uploads_shorten_pages_of_the_feed_and_none_is_skipped() {
 async fn a_removed_language_is_accepted_only_in_retries() {
     let bench = Bench::start().await;
     bench.write(upload(polish(json!({})))).await.expect(200);
-    let first = bench.write(offer(&["pl"]).key("offer")).await.expect(200);
+    let first = bench.write(offer(&["pl-PL"]).key("offer")).await.expect(200);
     bench.write(offer(&[])).await.expect(200);
-    bench.write(remove("pl")).await.expect(200);
+    bench.write(remove("pl-PL")).await.expect(200);
 
-    assert_eq!(bench.write(offer(&["pl"]).key("offer")).await.expect(200), first);
-    bench.write(offer(&["pl"])).await.expect(400);
+    assert_eq!(bench.write(offer(&["pl-PL"]).key("offer")).await.expect(200), first);
+    bench.write(offer(&["pl-PL"])).await.expect(400);
 
     // This request passed the API's check before the removal.
     let kind = GeneralSettings::KIND;
-    let operation = DocumentOperation::Patch(json!({"further_languages": ["pl"]}).to_string());
+    let operation = DocumentOperation::Patch(json!({"further_languages": ["pl-PL"]}).to_string());
     let request = DocumentRequest { kind: kind.number, id: Some(kind.only_id()), if_version: None, operation };
     let deadline = tokio::time::Instant::now() + std::time::Duration::from_secs(30);
     let result = bench.state.shop.submit(write_once(&bench.state, Command::Document(request)), deadline).await;
-    assert_has(&format!("{result:?}"), &["language pl does not exist"]);
+    assert_has(&format!("{result:?}"), &["language pl-PL does not exist"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -295,12 +314,12 @@ async fn a_setup_is_replayed_after_its_language_is_removed() {
         post("/api/v2/setup", body)
     };
     bench.write(upload(polish(json!({})))).await.expect(200);
-    let first = bench.write(setup("pl").key("setup")).await.expect(200);
+    let first = bench.write(setup("pl-PL").key("setup")).await.expect(200);
     bench.write(setup("en")).await.expect(200);
-    bench.write(remove("pl")).await.expect(200);
+    bench.write(remove("pl-PL")).await.expect(200);
 
-    assert_eq!(bench.write(setup("pl").key("setup")).await.expect(200), first);
-    bench.write(setup("pl")).await.expect(400);
+    assert_eq!(bench.write(setup("pl-PL").key("setup")).await.expect(200), first);
+    bench.write(setup("pl-PL")).await.expect(400);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -319,7 +338,7 @@ async fn the_upload_of_the_demo_is_current_also_as_windows_saves_it() {
 async fn a_new_tag_waits_for_the_end_of_the_upgrade() {
     let bench = Bench::at_level(AUDIT_LEVEL).await;
     bench.write(upload(polish(json!({})))).await.problem(503, "UPGRADING");
-    bench.write(offer(&["pl"])).await.expect(400);
+    bench.write(offer(&["pl-PL"])).await.expect(400);
     bench.write(offer(&["de"])).await.expect(200);
 }
 
@@ -329,13 +348,13 @@ async fn a_page_has_each_plural_form() {
     let bench = Bench::start().await;
     let forms = json!({"one": "Ostatnia sztuka", "few": "{n} sztuki", "many": "{n} sztuk", "other": ""});
     bench.write(upload(polish(json!({"storefront": {"{n} left": forms}})))).await.expect(200);
-    bench.write(offer(&["pl"])).await.expect(200);
+    bench.write(offer(&["pl-PL"])).await.expect(200);
 
     for (units, expected) in [(1, "Ostatnia sztuka<"), (2, "2 sztuki<"), (5, "5 sztuk<")] {
         product(&bench, &format!("tea{units}"), &[(100, units)], json!({})).await;
-        assert_has(&html(&bench, &format!("/p/tea{units}?lang=pl")).await, &[expected]);
+        assert_has(&html(&bench, &format!("/p/tea{units}?lang=pl-PL")).await, &[expected]);
     }
-    let language = Arc::clone(bench.state.languages().get(ShopLanguage::parse("pl").unwrap()));
+    let language = Arc::clone(bench.state.languages().get(ShopLanguage::parse("pl-PL").unwrap()));
     assert_eq!(
         [201, 322].map(|n| language.fill(TextArea::Storefront, "{n} left", &[("n", &n)])),
         ["201 sztuk", "322 sztuki"]
@@ -376,7 +395,7 @@ async fn gaps_follow_the_parent_at_once_in_pages_scripts_and_mails() {
     bench.write(offer(&[])).await.expect(200);
     bench.write(upload(other("lb", Some("de-LU"), json!({})))).await.expect(200);
     bench.write(remove("de-LU")).await.problem(409, "IN_USE");
-    for unknown in ["pl/storefront", "de/shop"] {
+    for unknown in ["pl-PL/storefront", "de/shop"] {
         assert_eq!(open(&bench, &format!("/console/texts/{unknown}.json")).await.status, 404);
     }
 }
@@ -394,39 +413,39 @@ async fn only_a_new_shop_gets_its_files_in_its_own_language() {
         bench.until("/api/v2/reports/sales", |report| report["building"] == false).await;
         assert_has(&file(bench, report()).await, &[heading]);
         assert_has(&file(bench, report().header("accept-language", "de")).await, &["Nettoumsatz"]);
-        assert_has(&file(bench, report().header("accept-language", "de, en")).await, &["Net sales"]);
+        assert_has(&file(bench, report().header("accept-language", "fr, en")).await, &["Net sales"]);
     }
 
-    new.write(setup("pl")).await.expect(400);
+    new.write(setup("pl-PL")).await.expect(400);
     new.write(upload(polish(json!({"reports": {"Net sales": "=Sprzedaż, netto"}})))).await.expect(200);
-    new.write(setup("pl")).await.expect(200);
+    new.write(setup("pl-PL")).await.expect(200);
     assert_has(&file(&new, report()).await, &[",\"'=Sprzedaż, netto\","]);
     assert_has(&file(&new, get("/api/v2/exports/stock")).await, &[&file(&old, get("/api/v2/exports/stock")).await]);
 
     new.write(change("/settings", json!({"files_in_own_language": null}))).await.expect(200);
-    new.write(setup("pl")).await.expect(200);
+    new.write(setup("pl-PL")).await.expect(200);
     assert_has(&file(&new, report()).await, &["净销售额"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_merchants_own_texts_need_a_language_and_outlast_it() {
     let bench = Bench::start().await;
-    let look = || put("/config/look", json!({"footer_text": {"default": "Welcome", "pl": "Witamy"}}));
-    let about = json!({"title": "About", "status": "PUBLISHED", "translations": {"pl": {"title": "O nas"}}});
-    assert_eq!(bench.write(look()).await.expect(400)["errors"][0]["pointer"], "/footer_text/pl");
+    let look = || put("/config/look", json!({"footer_text": {"default": "Welcome", "pl-PL": "Witamy"}}));
+    let about = json!({"title": "About", "status": "PUBLISHED", "translations": {"pl-PL": {"title": "O nas"}}});
+    assert_eq!(bench.write(look()).await.expect(400)["errors"][0]["pointer"], "/footer_text/pl-PL");
     bench.write(post("/api/v2/pages", about.clone())).await.problem(400, "UNKNOWN_FIELD");
 
     bench.write(upload(polish(json!({})))).await.expect(200);
     bench.write(look()).await.expect(200);
     let id = text(&bench.write(post("/api/v2/pages", about)).await.expect(201)["id"]);
 
-    bench.write(remove("pl")).await.expect(200);
+    bench.write(remove("pl-PL")).await.expect(200);
     bench.write(look()).await.expect(200);
     bench.write(change(&format!("/pages/{id}"), json!({"translations": {"de": {"title": "Wir"}}}))).await.expect(200);
 
     bench.write(upload(polish(json!({})))).await.expect(200);
-    bench.write(offer(&["pl"])).await.expect(200);
-    assert_has(&html(&bench, "/pages/about?lang=pl").await, &["O nas", "Witamy"]);
+    bench.write(offer(&["pl-PL"])).await.expect(200);
+    assert_has(&html(&bench, "/pages/about?lang=pl-PL").await, &["O nas", "Witamy"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -446,8 +465,8 @@ async fn a_buyer_orders_in_polish_and_the_invoice_outlasts_language_and_buyer() 
     let tea = product(&bench, "Tea", &[(1_250, 10)], json!({})).await;
     for request in [
         upload(polish(texts)),
-        offer(&["pl"]),
-        put(&format!("/translations/{}/pl", text(&tea["id"])), json!({"name": "Herbata"})),
+        offer(&["pl-PL"]),
+        put(&format!("/translations/{}/pl-PL", text(&tea["id"])), json!({"name": "Herbata"})),
         change("/config/checkout", json!({"payment_methods": ["bank_transfer"], "bank_details": "Bank 1"})),
         put("/config/invoices", json!({"enabled": true, "seller_name": "Tea", "seller_address": "Weg 1"})),
     ] {
@@ -455,11 +474,12 @@ async fn a_buyer_orders_in_polish_and_the_invoice_outlasts_language_and_buyer() 
     }
 
     let shown = page(&load(&bench, Method::GET, "/p/tea", &[("accept-language", "pl-PL")]).await, 200);
-    assert_has(&shown, &["<html lang=\"pl\"", "Herbata", "Język", "12,50\u{a0}¥", escaped, "Skip to content"]);
+    assert_has(&shown, &["<html lang=\"pl-PL\"", "Herbata", "Język", "12,50\u{a0}¥", escaped, "Skip to content"]);
 
     let cart = bench.write(post("/api/v2/carts", json!({})).without("authorization")).await.expect(201);
-    let as_buyer =
-        |request: Ask, token: &Value| with(request.without("if-match"), &text(token)).header("accept-language", "pl");
+    let as_buyer = |request: Ask, token: &Value| {
+        with(request.without("if-match"), &text(token)).header("accept-language", "pl-PL")
+    };
     let path = format!("/carts/{}", text(&cart["id"]));
     let line = put(&format!("{path}/lines/{}", text(&tea["variants"][0]["sku_id"])), json!({"quantity": 1}));
     bench.write(as_buyer(line, &cart["token"])).await.expect(200);
@@ -470,7 +490,7 @@ async fn a_buyer_orders_in_polish_and_the_invoice_outlasts_language_and_buyer() 
     let order = bench.write(as_buyer(checkout, &cart["token"])).await.expect(201);
     let step = |name: &str, body: Value| post(&format!("/api/v2/orders/{}/{name}", text(&order["order_no"])), body);
     let confirmation = step("confirm-payment", json!({"provider": "bank_transfer"}));
-    let paid = bench.write(confirmation.header("accept-language", "pl")).await.expect(200);
+    let paid = bench.write(confirmation.header("accept-language", "pl-PL")).await.expect(200);
     assert_eq!(paid["status_text"], "do wysyłki");
 
     let mut mail = mailbox.next_mail().await;
@@ -478,23 +498,23 @@ async fn a_buyer_orders_in_polish_and_the_invoice_outlasts_language_and_buyer() 
         mail = mailbox.next_mail().await;
     }
     assert_has(&mail.text, &[markup, "Herbata", "Subtotal: 12,50\u{a0}¥"]);
-    assert_has(&mail.html, &[escaped, "lang=\"pl\""]);
+    assert_has(&mail.html, &[escaped, "lang=\"pl-PL\""]);
 
-    let invoices = bench.until("/api/v2/invoices", |page| page["data"][0]["language"] == "pl").await;
+    let invoices = bench.until("/api/v2/invoices", |page| page["data"][0]["language"] == "pl-PL").await;
     let pdf = get(&format!("/api/v2/invoices/{}/pdf", text(&invoices["data"][0]["id"])));
     let issued = bench.send(pdf.clone()).await.body;
     assert_has(&String::from_utf8_lossy(&issued), &["Faktura", "12,50"]);
     assert_eq!(invoices["data"][0].get("wording"), None);
-    for tag in ["pl", "en"] {
+    for tag in ["pl-PL", "en"] {
         bench.write(upload(other(tag, None, json!({"papers": {"Net": "Gross"}})))).await.expect(200);
         assert_eq!(bench.send(pdf.clone()).await.body, issued);
     }
     assert!(bench.state.languages().invoice_wording(ShopLanguage::ENGLISH).is_some());
     assert_eq!(bench.state.languages().invoice_wording(ShopLanguage::GERMAN), None);
 
-    assert_eq!(bench.write(remove("pl")).await.problem(409, "IN_USE")["details"]["reason"], "LANGUAGE");
+    assert_eq!(bench.write(remove("pl-PL")).await.problem(409, "IN_USE")["details"]["reason"], "LANGUAGE");
     bench.write(offer(&[])).await.expect(200);
-    bench.write(remove("pl")).await.expect(200);
+    bench.write(remove("pl-PL")).await.expect(200);
     assert_eq!(bench.send(pdf.clone()).await.body, issued);
     let log = bench.send(get("/api/v2/notifications")).await.expect(200);
     for message in log["data"].as_array().unwrap() {
@@ -525,7 +545,7 @@ async fn only_a_client_that_may_change_staff_uploads_a_language() {
 async fn the_words_of_an_uploaded_language_need_its_exact_tag() {
     let bench = Bench::start().await;
     bench.write(upload(other("pt-BR", None, json!({})))).await.expect(200);
-    for (tag, status) in [("pt-BR", 200), ("pt-PT", 404), ("de-AT", 200), ("zh", 200)] {
+    for (tag, status) in [("pt-BR", 200), ("pt-AO", 404), ("de-AT", 200), ("zh", 200)] {
         bench.write(put(&format!("/words/{tag}"), json!({"texts": {"Cart": "Cesto"}}))).await.expect(status);
     }
 }
@@ -534,17 +554,10 @@ async fn the_words_of_an_uploaded_language_need_its_exact_tag() {
 async fn an_unreadable_upload_hides_no_other() {
     let bench = Bench::start().await;
     let damaged = LanguageFile { tag: ShopLanguage::GERMAN, name: None, parent: None, content: "{".to_owned() };
-    let request = DocumentRequest {
-        kind: LanguageFile::KIND.number,
-        id: Some(LanguageFile::id_of(damaged.tag)),
-        if_version: None,
-        operation: DocumentOperation::Put(json!(damaged).to_string()),
-    };
-    let deadline = tokio::time::Instant::now() + std::time::Duration::from_secs(30);
     bench.write(offer(&[])).await.expect(200);
-    bench.state.shop.submit(write_once(&bench.state, Command::Document(request)), deadline).await.unwrap();
+    store_unchecked(&bench, &damaged).await;
 
     bench.write(upload(polish(json!({})))).await.expect(200);
-    bench.write(offer(&["pl"])).await.expect(200);
+    bench.write(offer(&["pl-PL"])).await.expect(200);
     bench.write(remove("de")).await.expect(200);
 }

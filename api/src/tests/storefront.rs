@@ -277,7 +277,7 @@ async fn a_setup_takes_the_language_of_the_country_unless_another_was_chosen() {
     let refused = load(&bench, Method::GET, "/api/v2/orders", &[("accept-language", "fr")]).await;
     let refused: Value = serde_json::from_slice(&refused.body).unwrap();
     assert_eq!(refused["message"], "A valid bearer key is required");
-    for wrong in [json!({"language": "it"}), json!({"further_languages": ["en", "German"]})] {
+    for wrong in [json!({"language": "sv"}), json!({"further_languages": ["en", "German"]})] {
         assert_eq!(change_settings(&bench, "/api/v2/settings", wrong).await.status, 400);
     }
 }

@@ -57,7 +57,7 @@ export default function Channels() {
                   `
                 }>
                 ${t(
-                  'Connect your mail provider, and enter the public address of the shop for the links. The texts are ready in six languages.',
+                  'Connect your mail provider, and enter the public address of the shop for the links. The texts are ready in all built-in languages.',
                 )}
               <//>
             <//>

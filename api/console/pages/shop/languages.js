@@ -83,7 +83,7 @@ function Upload() {
   const begin = event => {
     event.preventDefault();
     const tag = canonicalTag(typed);
-    setTagFault(tag ? '' : t('Enter a code such as pl, pt-BR or zh-TW'));
+    setTagFault(tag ? '' : t('Enter a code such as sv, pt-BR or zh-HK'));
     if (tag) run(() => downloadTemplate(tag));
   };
 
@@ -172,6 +172,7 @@ function LanguageCard({ language, shop }) {
             <span class=${translated ? '' : 'dim'}>${`${areaNames()[area] ?? area}${colon()}${translated} / ${total}`}</span>
           `)}
         </div>
+        ${language.built_in && tag !== 'en' && html`<p class="small dim">${t('Translated by a language model')}</p>`}
         ${parent && html`
           <p class="small dim">${t('Missing texts come from {language}.', { language: shopLanguages[parent] ?? parent })}</p>
         `}

@@ -1,6 +1,6 @@
 // Setting up the shop: what the browser suggests, the request, and the dialog for a shop that is in use.
 
-import { send } from '../../lib/api.js';
+import { get, send } from '../../lib/api.js';
 import { allCurrencies, CURRENCY_OF } from '../../lib/currencies.js';
 import { home, zone } from '../../lib/format.js';
 import { shopLanguages, t } from '../../lib/i18n.js';
@@ -14,9 +14,11 @@ import { Select, Text } from '../../components/fields.js';
 
 /** @param {import('../../types').NewSetup} values */
 export async function setUp(values) {
+  // Without a language, the setup itself chooses only among those of release 0.8.
+  const language = values.language || (await get(`/setup/proposal?country=${values.country}`)).body.language;
   const shop = await send('POST', '/setup', {
     ...values,
-    language: values.language || undefined,
+    language,
     public_url: values.public_url || undefined,
   });
   zone.value = shop.time_zone;
@@ -120,6 +122,7 @@ export function SetupDialog({ of: { name, country, currency, time_zone, language
         <${Select}
           ...${field('language', t('Language of the shop'))}
           options=${[['', t('That of the country')], ...Object.entries(shopLanguages)]}
+          help=${t('Built-in languages other than English were translated by a language model.')}
         />
       `}
     <//>

@@ -122,12 +122,14 @@ async fn read(call: Call) -> ApiResult<Reply> {
     };
     let inside = |code: &str| (country_of_region(code) == Some(country.as_str())).then(|| code.to_owned());
     let region = query.read_given("region", "the ISO 3166-2 code of a region in the country, such as US-NY", inside)?;
-    Ok(Reply::json(Success::Ok, &proposal(&country, region.as_deref(), call.api.shop.wall_ms())?))
+    Ok(Reply::json(Success::Ok, &proposal(&call, &country, region.as_deref())?))
 }
 
-fn proposal(country: &str, region: Option<&str>, now_ms: i64) -> ApiResult<SetupProposal> {
+fn proposal(call: &Call, country: &str, region: Option<&str>) -> ApiResult<SetupProposal> {
+    let now_ms = call.api.shop.wall_ms();
     let languages = Languages::built_in();
-    let later = languages.all().iter().find(|language| language.facts.countries.iter().any(|code| code == country));
+    let mut storable = call.api.storable_languages().into_iter().map(|id| languages.get(id));
+    let later = storable.find(|language| language.facts.countries.iter().any(|code| code == country));
     let language = later.unwrap_or(languages.get(ShopLanguage::of_country(country)));
     let (method, providers) = if country == "CN" {
         (PaymentMethod::CashOnDelivery, vec![PaymentMethod::Wechat, PaymentMethod::Alipay])

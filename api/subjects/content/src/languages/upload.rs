@@ -163,7 +163,7 @@ fn fault_of(area: TextArea, key: &str, text: &CatalogueText, categories: &BTreeS
             Some(format!("must have at most {PAPER_CHARS_MAX} characters"))
         }
         CatalogueText::Plain(text) => text_fault(key, text, Plural::Other),
-        CatalogueText::Forms(forms) if key.contains("{n}") => {
+        CatalogueText::Forms(forms) if key.contains("{n}") || key.contains('|') => {
             let missing = categories.iter().filter(|category| !forms.contains_key(category));
             let missing: Vec<&str> = missing.map(|category| Plural::NAMES[*category as usize]).collect();
             if !missing.is_empty() {

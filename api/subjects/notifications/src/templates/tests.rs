@@ -98,7 +98,7 @@ fn an_email_has_the_logo_and_the_colours_of_the_shop() {
 fn every_language_has_every_text_with_the_same_variables() {
     let names =
         |text| BTreeSet::from_iter(TemplateText::parse(text).unwrap().variables.into_iter().map(|(name, _)| name));
-    for language in ShopLanguage::RELEASED[1..].iter().map(|id| install().get(*id)) {
+    for language in &install().all()[1..] {
         for key in Languages::keys(TextArea::Messages) {
             assert!(language.find_own(TextArea::Messages, key).is_some(), "{key}");
             assert_eq!(names(language.text(TextArea::Messages, key)), names(key));
