@@ -23,12 +23,13 @@ pub struct ReviewSettings {
     #[schemars(range(min = 1, max = 730))]
     pub review_days: u32,
     /// Whether an automation requests a review by e-mail or SMS only from buyers who accept marketing.
+    /// Some countries treat the request as advertising.
     pub requests_need_consent: bool,
 }
 
 impl Default for ReviewSettings {
     fn default() -> Self {
-        Self { enabled: false, needs_approval: true, review_days: 60, requests_need_consent: false }
+        Self { enabled: false, needs_approval: true, review_days: 60, requests_need_consent: true }
     }
 }
 

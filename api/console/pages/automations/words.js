@@ -53,7 +53,7 @@ export const actions = () => ({
   REQUEST_REVIEW: {
     name: t('Ask for a review'),
     icon: 'star',
-    help: t('It is sent only if the buyer can still review a product. You can edit its text under Messages.'),
+    help: `${t('It is sent only if the buyer can still review a product. You can edit its text under Messages.')} ${t('By default, e-mail and SMS go only to buyers who accept marketing: see the review settings.')}`,
     needs: 'notifications:write',
   },
   GIVE_COUPON: {
