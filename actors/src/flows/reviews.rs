@@ -103,8 +103,13 @@ fn obstacle(view: &ReadView, order: &Order, review: &Review, now_ms: i64) -> Flo
         return Ok(Some(not_reviewable("only a product that was shipped with this order can be reviewed")));
     }
 
+    let buyer = view.content::<Customer>(order.account.0)?;
+    if buyer.as_ref().is_some_and(|buyer| buyer.erased_at.is_some()) {
+        return Ok(Some(not_reviewable("the buyer of this order was erased")));
+    }
+
     // A published review makes its photos public. A photo belongs to the first order for which it was uploaded.
-    let is_guest = view.content::<Customer>(order.account.0)?.is_some_and(|buyer| buyer.is_guest());
+    let is_guest = buyer.is_some_and(|buyer| buyer.is_guest());
     let is_own = |first: Order| first.id == order.id || (first.account == order.account && !is_guest);
     for hash in &review.pictures {
         let file = content::<MediaFile>(view.document_by_code::<MediaFile>(hash)?.as_ref())?;

@@ -1,6 +1,7 @@
 //! One review of a product.
 //!
-//! Invariant: no action changes its stars, words or pictures. Only its buyer replaces these.
+//! Invariant: no action changes its stars, words or pictures. Only its buyer replaces these,
+//! and only an erasure takes its name and pictures.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -86,7 +87,7 @@ pub struct Review {
     pub rejection_reason: Option<ReviewRejectionReason>,
     /// The public reply of the shop. May be empty.
     pub reply: String,
-    /// A hash of buyer and product, or of an imported row, so that none exists twice.
+    /// A hash of buyer and product, or of an imported row, so that none exists twice. Empty after an erasure.
     pub code: String,
 }
 
@@ -162,6 +163,12 @@ impl Review {
 
     pub fn is_verified(&self) -> bool {
         self.order_id.is_some()
+    }
+
+    /// Returns the part that outlasts a guest who is erased by time. A rejected review has none.
+    pub fn without_author(&self) -> Option<Self> {
+        let rest = Self { author_name: String::new(), pictures: Vec::new(), code: String::new(), ..self.clone() };
+        self.rejection_reason.is_none().then_some(rest)
     }
 
     pub fn code_of(buyer: AccountId, product: DocumentId<Product>) -> String {
@@ -244,6 +251,6 @@ impl DocumentBody for Review {
     }
 
     fn code(&self) -> Option<&str> {
-        Some(&self.code)
+        (!self.code.is_empty()).then_some(self.code.as_str())
     }
 }

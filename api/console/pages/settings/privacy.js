@@ -19,7 +19,7 @@ const Form = ({ input }) => html`
     })}
     ${input('guest_days', t('Days after which guests are erased'), {
       placeholder: t('Never erase'),
-      help: `${t('At least 30, from the last step of their orders. Cover your warranty. Guests with open business stay.')} ${t('An erasure also deletes their reviews.')}`,
+      help: `${t('At least 30, from the last step of their orders. Cover your warranty. Guests with open business stay.')} ${t('Their reviews stay, without names and photos.')}`,
     })}
     <${Banner}
       text=${t(

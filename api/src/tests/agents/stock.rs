@@ -473,3 +473,21 @@ async fn only_a_checkout_rule_for_all_binds_a_restock() {
         stall.own("/restocks", json!({"items": items(&[(&stall.sku, 3)])})).await.expect(status);
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_agent_reviews_goods_for_own_use_but_no_restock() {
+    let stall = Stall::open().await;
+    let Stall { bench, agent, .. } = &stall;
+    stall.configure(Method::PUT, "/settings/reviews", json!({"enabled": true})).await;
+    let cup = crate::tests::storefront::product(bench, "Cup", &[(500, 5)], json!({})).await;
+    let sku = text(&cup["variants"][0]["sku_id"]);
+
+    let restock = stall.paid(&[(&sku, 1)]).await;
+    let own = text(&bench.place(&agent.account, &[(&sku, 1)]).await.expect(201)["order_no"]);
+    stall.post(&format!("/orders/{own}/pay"), json!({"provider": "balance"})).await.expect(200);
+    for (number, status) in [(restock, 409), (own, 201)] {
+        complete(bench, &number).await;
+        let review = post("/api/v2/reviews", json!({"order_no": number, "product_id": cup["id"], "rating": 5}));
+        bench.write(with(review, &agent.token)).await.expect(status);
+    }
+}

@@ -3,14 +3,15 @@
 mod imported;
 
 use agora_api_base::response::schema::merge;
-use agora_api_people::privacy::erase_due;
+use agora_api_people::privacy::{OldGuests, erase_due};
 use agora_domain::time::DAY_MS;
 use futures_util::future::join_all;
 
-use super::*;
+use super::{privacy::rows_with, *};
 use crate::tests::{
     mailbox::Mailbox,
     reconciliations::shiftable_world,
+    revocation::leader_and_follower,
     rules::check_fields,
     samples::{turned, two_colours},
     storefront::{open, page, product},
@@ -179,6 +180,63 @@ async fn a_customer_reviews_goods_after_their_refund_and_an_erasure_removes_the_
     assert!(changes.contains("catalog.review.created") && !changes.contains("Bitter"), "{changes}");
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn stars_and_words_outlast_a_guest_until_somebody_requests_the_erasure() {
+    let shop = ReviewedShop::of(Bench::without_jobs().await).await;
+    let bench = &shop.bench;
+    let bought = shop.shipped("first").await;
+    let rejected = shop.shipped("second").await;
+    let photo = shop.photo(&bought, 4).await.expect(201);
+    let fields = json!({"text": "Bitter leaves", "author_name": "Pen name", "pictures": [photo["hash"]]});
+    shop.review(&bought, fields).await.expect(201);
+    let spam = shop.review(&rejected, json!({"text": "Cheap watches"})).await.expect(201);
+    bench.write(moderation(&spam, "reject", json!({"reason": "SPAM"}))).await.expect(200);
+    for purchase in [&bought, &rejected] {
+        let payment = format!("/api/v2/orders/{}/confirm-payment", purchase.no);
+        bench.write(post(&payment, json!({"provider": "cash_on_delivery"}))).await.expect(200);
+        shop.step(purchase, "confirm-receipt").await;
+    }
+
+    let setting = ask(Method::PUT, "/api/v2/config/privacy").json(&json!({"guest_days": 30}));
+    bench.write(setting.header("if-match", "*")).await.expect(200);
+    let later_ms = bench.state.shop.wall_ms() + 40 * DAY_MS;
+    OldGuests::default().close(&bench.state, later_ms).await.unwrap();
+    erase_due(&bench.state, later_ms).await.unwrap();
+
+    let left = shop.public(PUBLISHED).await;
+    check_fields(
+        &left["data"][0],
+        json!({"text": "Bitter leaves", "author_name": "", "is_verified": true, "pictures": []}),
+    );
+    assert_eq!(left["rating"]["count"], 1);
+    assert_eq!(rows_with(bench, &[b"Pen name", b"Cheap watches"]), [""; 0]);
+    assert_eq!(open(bench, &text(&photo["url"])).await.status, 404);
+    assert_ne!(shop.review(&bought, json!({})).await.status, 201);
+
+    bench.write(post(&format!("/api/v2/customers/{}/erase", bought.account), json!({}))).await.expect(202);
+    erase_due(&bench.state, later_ms).await.unwrap();
+    assert_eq!(shop.public(PUBLISHED).await["rating"], Value::Null);
+    assert_eq!(rows_with(bench, &[b"Bitter leaves"]), [""; 0]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_new_leader_counts_neither_a_repeated_nor_a_replaced_review_twice() {
+    let home = tempfile::tempdir().unwrap();
+    let (leader, follower) = leader_and_follower(home.path()).await;
+    let old = ReviewedShop::of(leader).await;
+    let first = old.shipped("first").await;
+    let second = old.shipped("second").await;
+    let request = with(old.draft(&first, json!({})), &first.token).key("once");
+    let review = old.bench.write(request.clone()).await.expect(201);
+
+    old.bench.state.shop.cluster().transfer_leader(Some(follower.state.node)).await.unwrap();
+    let new = ReviewedShop { bench: follower, tea: old.tea.clone() };
+    assert_eq!(new.bench.write(request).await.expect(201), review);
+    old.review(&first, json!({"rating": 1})).await.expect(201);
+    old.review(&second, json!({"rating": 4})).await.expect(201);
+    assert_eq!(new.public(PUBLISHED).await["rating"]["by_stars"], json!([1, 0, 0, 1, 0]));
+}
+
 /// OpenBazaar/openbazaar-desktop#1019: a second click made a second review.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_buyer_has_one_review_of_a_product_and_simultaneous_buyers_all_count() {
@@ -315,7 +373,6 @@ async fn a_review_is_requested_only_from_a_willing_buyer_who_has_not_written_one
     bench.write(post("/api/v2/notification-channels", channel)).await.expect(201);
     let automation = json!({"name": "Ask", "trigger": "order.delivered", "steps": [{"action": "REQUEST_REVIEW"}]});
     bench.write(post("/api/v2/automations", automation)).await.expect(201);
-    shop.set(json!({"requests_need_consent": true})).await;
 
     let done = shop.shipped("first").await;
     let without_consent = shop.shipped("second").await;
@@ -334,6 +391,11 @@ async fn a_review_is_requested_only_from_a_willing_buyer_who_has_not_written_one
     assert_eq!(column(&mails["data"], "status"), json!(["SENT"]));
     let mail = bench.send(get(&format!("/api/v2/notifications/{}", text(&mails["data"][0]["id"])))).await.expect(200);
     assert!(mail.to_string().contains(&format!("https://shop.example/o/{}", willing.no)), "{mail}");
+
+    shop.set(json!({"requests_need_consent": false})).await;
+    let undecided = shop.shipped("fourth").await;
+    shop.step(&undecided, "confirm-receipt").await;
+    bench.until(&format!("{log}&order_no={}", undecided.no), |page| page["data"][0]["status"] == "SENT").await;
 
     shop.set(json!({"enabled": false})).await;
     assert_eq!(bench.send(get("/api/v2/automations")).await.expect(200)["data"][0]["obstacle"], "REVIEWS_OFF");

@@ -24,6 +24,7 @@ use agora_domain::{
     media::MediaFile,
     people::Actor,
     privacy::{Erasure, ErasureStatus, disputable_until_ms},
+    reviews::Review,
     time::{DAY_MS, Timestamp},
 };
 
@@ -258,10 +259,10 @@ impl Eraser {
     }
 
     /// Returns the first command that one of the pending documents needs.
-    fn next_write(&mut self, view: &ReadView, needed: fn(&Document) -> Option<Command>) -> StepResult {
+    fn next_write(&mut self, view: &ReadView, needed: fn(&ErasureScope, &Document) -> Option<Command>) -> StepResult {
         for _ in 0..STEP_ITEMS_MAX {
             let Some(id) = self.pending.pop() else { break };
-            if let Some(command) = view.document_of_any_kind(id)?.as_ref().and_then(needed) {
+            if let Some(command) = view.document_of_any_kind(id)?.and_then(|document| needed(&self.scope, &document)) {
                 return Ok((Some(command), false));
             }
         }
@@ -270,7 +271,20 @@ impl Eraser {
 
     /// Removals and external ids take the usual way, which releases their codes.
     fn remove(&mut self, view: &ReadView) -> StepResult {
-        self.next_write(view, |document| {
+        self.next_write(view, |scope, document| {
+            if let Ok(review) = document.read::<Review>()
+                && let Some(part) = scope.kept_part(&review)
+            {
+                let operation = DocumentOperation::Put(json_text(&part));
+                let request = DocumentRequest {
+                    kind: document.kind,
+                    id: Some(document.id),
+                    if_version: Some(document.version),
+                    operation,
+                };
+                return (part != review).then_some(Command::Document(request));
+            }
+
             if document.kind == ImportPart::KIND.number || personal_data(document.kind)?.is_removed {
                 return Some(write(document, DocumentOperation::Remove));
             }
@@ -289,7 +303,7 @@ impl Eraser {
     /// The job of pictures completes the deletion, unless something else shows the photo.
     fn delete_photos(&mut self, view: &ReadView) -> StepResult {
         self.pending.retain(|id| !self.photos.contains(id));
-        let step = self.next_write(view, |document| {
+        let step = self.next_write(view, |_, document| {
             let file = document.read::<MediaFile>().ok().filter(|file| !file.is_removed())?;
             Some(write(document, DocumentOperation::Put(json_text(&MediaFile { is_deleting: true, ..file }))))
         })?;

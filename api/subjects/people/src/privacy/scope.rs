@@ -52,6 +52,8 @@ pub struct ErasureScope {
     emails: BTreeMap<String, bool>,
     /// The last address of each account whose erasure somebody else has vouched for.
     vouched: BTreeMap<Uid, String>,
+    /// The accounts whose erasure somebody has requested. Only the time of the others has passed.
+    requested: BTreeSet<Uid>,
     pub marks: PersonMarks,
     /// Whether more is known of somebody than what any visitor could have entered.
     pub has_proven_person: bool,
@@ -107,6 +109,7 @@ impl ErasureScope {
     pub fn add(&mut self, erasure: &Erasure, orders: &[OrderId]) {
         self.ids.extend(orders.iter().map(|order| order.0));
         let account = erasure.customer_id;
+        self.requested.extend((!erasure.is_automatic()).then_some(account.0));
         if erasure.last_order_at.is_none() {
             self.ids.extend([account.0, MessageRecipient::id_of(account.0)]);
             if erasure.requested_by != account.to_string() && !erasure.is_automatic() {
@@ -222,12 +225,23 @@ impl ErasureScope {
         })
     }
 
+    /// Returns the part of a review that stays, because nobody has asked to forget its buyer.
+    pub fn kept_part(&self, review: &Review) -> Option<Review> {
+        let is_automatic = review.customer_id.is_some_and(|buyer| !self.requested.contains(&buyer.0));
+        review.without_author().filter(|_| is_automatic)
+    }
+
     /// Whether this version of a document is to lose its personal data.
     fn covers(&self, view: &ReadView, number: u16, id: Uid, body: &str) -> Result<bool> {
         if number == ImportPart::KIND.number {
             return Ok(view.document_of_any_kind(id)?.is_none());
         }
         if self.ids.contains(&id) {
+            let is_kept = |review: Review| self.kept_part(&review).is_some_and(|part| part == review);
+            if number == Review::KIND.number && Review::parse(body).is_ok_and(is_kept) {
+                return Ok(false);
+            }
+
             let year = view.document_of_any_kind(id)?.as_ref().and_then(invoice_year);
             return Ok(year.is_none_or(|year| year < self.first_kept_year));
         }
