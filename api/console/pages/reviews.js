@@ -7,6 +7,7 @@ import { may } from '../lib/session.js';
 import { html, useState } from '../lib/ui.js';
 import { Button } from '../components/actions.js';
 import { useWrite } from '../components/edit.js';
+import { Export } from '../components/export.js';
 import { Page } from '../components/page.js';
 import { Banner, Empty, Reason } from '../components/state.js';
 import { DataTable } from '../components/table.js';
@@ -36,6 +37,7 @@ export default function Reviews() {
     `;
   };
   const actions = html`
+    <${Export} table="reviews" />
     ${may('catalog:write') && html`
       <a class="btn" href=${href('/import', { kind: 'REVIEWS' })}>
         ${t('Import')}

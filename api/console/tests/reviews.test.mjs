@@ -38,6 +38,8 @@ test('a review goes from the page of an order through the moderation to the page
   await fill('Your reply', 'Thank you');
   await dialog().getByRole('button', { name: 'Save' }).click();
   await said('Saved');
+  const [file] = await Promise.all([page.waitForEvent('download'), press('Export')]);
+  assert.match(file.suggestedFilename(), /^reviews-.*\.xlsx$/);
 
   await page.goto(`${home}${item.path}?reviews=pictures`);
   for (const text of [words, 'Verified purchase', 'Thank you', 'How we check reviews']) await see(text);

@@ -218,6 +218,8 @@ pub struct ImportedReview {
     pub row: u64,
     /// The line of the text file on which the row begins, from 1.
     pub line: u64,
+    #[serde(skip)]
+    pub id: String,
     /// The slug of its product.
     pub handle: String,
     pub sku_code: String,

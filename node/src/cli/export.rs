@@ -49,6 +49,8 @@ pub enum ExportedTable {
     Prices,
     /// Old and new addresses of redirects
     Redirects,
+    /// Reviews of products, with their replies; can be imported
+    Reviews,
     /// Orders, with one row per line item
     Orders,
     /// Orders that another shop has taken, with one row per line item

@@ -60,6 +60,7 @@ fn path(args: &ExportArgs, format: ExportedFormat) -> anyhow::Result<String> {
         ExportedTable::Stock => ("stock", false),
         ExportedTable::Prices => ("prices", false),
         ExportedTable::Redirects => ("redirects", false),
+        ExportedTable::Reviews => ("reviews", false),
         ExportedTable::Orders => ("orders", true),
         ExportedTable::PastOrders => ("past-orders", false),
         ExportedTable::Customers => ("customers", false),

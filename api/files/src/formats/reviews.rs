@@ -191,6 +191,7 @@ impl RowReader for ReviewRows {
         let review = ImportedReview {
             row,
             line,
+            id: code(self.id),
             handle: code(self.handle),
             sku_code: code(self.sku),
             external_id: code(self.product_id),

@@ -1,4 +1,6 @@
-//! Reviews from the files of other shops.
+//! Reviews from the files of other shops, and their export.
+
+use agora_media::download::DownloadRules;
 
 use super::*;
 use crate::tests::imports::{self, counts, preview};
@@ -86,4 +88,61 @@ async fn pages_of_reviews_follow_their_dates_and_not_their_rows() {
     assert_eq!(json!([column(&second["data"], "title"), second["has_more"]]), json!([["11", "10"], false]));
     assert_eq!(column(&shop.public(&format!("{PUBLISHED}?only=5")).await["data"], "title"), json!(["19", "14"]));
     assert!(shop.html("/p/tea").await.contains("reviews_from=10#reviews"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn exported_reviews_arrive_in_another_shop_with_their_photos_and_never_twice() {
+    let old = ReviewedShop::start().await;
+    old.bench.write(patch("/api/v2/config/aftersales", 1, json!({"private_photos": true}))).await.expect(200);
+    for name in ["first", "second"] {
+        old.review(&old.shipped(name).await, json!({})).await.expect(201);
+    }
+    old.set(json!({"needs_approval": true})).await;
+    let bought = old.shipped("third").await;
+    let photo = old.photo(&bought, 4).await.expect(201);
+    let fields = json!({"rating": 2, "title": "=1+1", "text": "Mild,\n\"甜\"", "author_name": "007", "pictures": [photo["hash"]]});
+    let pending = old.review(&bought, fields).await.expect(201);
+    old.bench.write(moderation(&pending, "reply", json!({"text": "Sorry"}))).await.expect(200);
+
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let port = listener.local_addr().unwrap().port();
+    let router = old.bench.router.clone();
+    let server = tokio::spawn(async move { axum::serve(listener, router).await });
+    let downloads = DownloadRules { ports: vec![port], private_networks: true };
+    let media = crate::MediaConfig { downloads, ..crate::MediaConfig::default() };
+    let new = ReviewedShop::of(Bench::with(ApiConfig { media, ..Mailbox::config() }).await).await;
+
+    for (format, created) in [("csv", 3), ("xlsx", 0)] {
+        let export = get(&format!("/api/v2/exports/reviews?format={format}"));
+        let file = old.bench.send(export.header("host", &format!("127.0.0.1:{port}"))).await.body.to_vec();
+        assert_eq!(counts(&new.bench.import("?pictures=true", file.clone()).await), [created, 0, 3 - created, 0]);
+        assert_eq!(counts(&old.bench.import("", file).await), [0, 0, 3, 0]);
+    }
+    server.abort();
+
+    assert_eq!(new.rating().await, json!([5.0, 2]));
+    let moved = new.bench.send(get(&format!("{REVIEWS}?status=PENDING"))).await.expect(200)["data"][0].take();
+    for field in ["rating", "title", "text", "author_name"] {
+        assert_eq!(moved[field], pending[field]);
+    }
+    check_fields(&moved, json!({"reply": "Sorry", "is_verified": false}));
+    let picture = text(&moved["picture_urls"][0]);
+    assert_eq!(open(&new.bench, &picture).await.status, 200);
+
+    let author = Shopper::customer(&new.bench, "third@example.com").await.1;
+    new.bench.write(post(&format!("/api/v2/customers/{author}/erase"), json!({}))).await.expect(202);
+    erase_due(&new.bench.state, new.bench.state.shop.wall_ms()).await.unwrap();
+    assert_eq!(open(&new.bench, &picture).await.status, 404);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_export_has_addresses_only_for_readers_of_customers() {
+    let shop = ReviewedShop::start().await;
+    shop.bench.import("", JUDGE_ME).await;
+    let (_, password) = shop.bench.staff("eve@example.com", "ANALYST").await;
+    let (token, _) = shop.bench.sign_in("eve@example.com", &password).await;
+
+    let file = shop.bench.send(with(get("/api/v2/exports/reviews"), &token)).await;
+    let file = String::from_utf8_lossy(&file.body);
+    assert!(file.contains("Unchecked") && !file.contains('@'), "{file}");
 }

@@ -1,4 +1,4 @@
-//! `/exports`: products, stock, prices, redirects, orders, customers and printed codes as CSV, XLSX or NDJSON.
+//! `/exports`: products, stock, prices, redirects, reviews, orders, customers and printed codes as CSV, XLSX or NDJSON.
 //!
 //! Each file shows the shop at one log index, which is in `X-Log-Index`. Only the figures of customers
 //! can be newer.
@@ -7,6 +7,7 @@ mod catalogue;
 mod coupons;
 mod customers;
 mod redirects;
+mod reviews;
 
 use agora_api_base::{
     access::auth::Access,
@@ -37,6 +38,10 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get("/api/v2/exports/redirects", Access::Shop, "exportRedirects", redirects::export)
             .needs(Permission::SettingsRead)
             .about("Returns the redirects, and former addresses of products and categories, as a file to import.")
+            .reads(&["format", "bom"]),
+        Endpoint::get("/api/v2/exports/reviews", Access::Shop, "exportReviews", reviews::export)
+            .needs(Permission::CatalogRead)
+            .about("Returns all reviews as a file that can be imported. E-mail addresses need `customers:read`.")
             .reads(&["format", "bom"]),
         Endpoint::get("/api/v2/exports/orders", Access::Shop, "exportOrderLines", export_orders)
             .needs(Permission::OrdersRead)

@@ -71,15 +71,10 @@ pub async fn add(
     let Some(id) = created(writer, number, product)? else { return Ok((Ok(Done::Unchanged), Vec::new())) };
     let (mut media, mut warnings) = (Vec::new(), Vec::new());
     let mut hashes: HashMap<&String, String> = HashMap::new();
-    let mut described = product.described_pictures();
-    described.retain(|url| !product.pictures.contains(url));
-    for (at, url) in (0..).zip(product.pictures.iter().chain(&described)) {
-        let result = if servers.is_failing(url) {
-            Err("the server has not sent any of many pictures: the others were not tried".to_owned())
-        } else {
-            download(writer, servers, [number, at], url).await?
-        };
-        match result {
+    let mut further = product.further_pictures();
+    further.retain(|url| !product.pictures.contains(url));
+    for (at, url) in (0..).zip(product.pictures.iter().chain(&further)) {
+        match download(writer, servers, [number, at], url).await? {
             Ok(hash) => {
                 if product.pictures.contains(url) && !hashes.values().any(|known| *known == hash) {
                     media.push(json!({"hash": hash, "alt": product.picture_texts.get(url).map_or("", String::as_str)}));
@@ -170,6 +165,10 @@ pub(super) async fn download(
     [product, at]: [u64; 2],
     url: &str,
 ) -> Result<Result<String, String>, StoppedImport> {
+    if servers.is_failing(url) {
+        return Ok(Err("the server has not sent any of many pictures: the others were not tried".to_owned()));
+    }
+
     let mut retries = 0;
     loop {
         writer.check_leader()?;

@@ -7,6 +7,7 @@ use agora_domain::{
     annotation::AnnotatedKind,
     catalogue::{Product, slug_of},
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
+    id::PrefixedId,
     reviews::Review,
     time::MINUTE_MS,
 };
@@ -45,8 +46,12 @@ pub fn plan(view: &ReadView, row: &ImportedReview, pictures: &[String]) -> ApiRe
     // One byte tells anonymous authors apart. The feed shows the code, which must not confirm a guessed address.
     let author = row.email.as_ref().map(|email| Uid::hash_of(email.as_bytes()).0.to_be_bytes()[0]);
     let identity = json_text(&(product, minute, &row.author_name, author, row.rating, &row.text));
-    let code = Uid::hash_of(identity.as_bytes()).to_string();
-    if view.document_by_code::<Review>(&code)?.is_some() {
+
+    // An export of Agora has ids. They tell equal rows apart, and are known to the shop that has written it.
+    let exported = DocumentId::<Review>::parse_prefixed(&row.id).ok();
+    let is_from_here = exported.map_or(Ok(None), |id| view.document(id))?.is_some();
+    let code = Uid::hash_of(exported.map_or(identity, |id| id.to_string()).as_bytes()).to_string();
+    if is_from_here || view.document_by_code::<Review>(&code)?.is_some() {
         return Ok(Ok(StepPlan::Nothing));
     }
 
@@ -76,13 +81,14 @@ pub async fn write(
     number: u64,
     row: &ImportedReview,
 ) -> Result<StepResult, StoppedImport> {
-    let mut pictures = Vec::new();
+    let mut pictures: Vec<String> = Vec::new();
     let mut warnings = Vec::new();
     if let Some(servers) = servers.filter(|_| !row.pictures.is_empty()) {
         let is_new = matches!(plan(&writer.api.shop.read_local()?, row, &[])?, Ok(StepPlan::Write(..)));
         let urls = if is_new { row.pictures.as_slice() } else { &[] };
         for (at, url) in (0..).zip(urls) {
             match download(writer, servers, [number, at], url).await? {
+                Ok(hash) if pictures.contains(&hash) => {}
                 Ok(hash) => pictures.push(hash),
                 Err(why) => {
                     warnings.push(RowIssue::warning("PICTURE_MISSING", why).at(row.row, row.line).for_value("", url))
