@@ -117,7 +117,8 @@ const WITHOUT_SALES: &str = "\
     getStorefrontHome listStorefrontCoupons getStorefrontCheckout \
     listStorefrontPages getStorefrontPage listStorefrontProducts getStorefrontProduct getStorefrontShop \
     listStorefrontVariants listPostcodeRates listTranslations getTranslation listWarnings getShopWords listStorefrontTexts \
-    getTranslatedNames \
+    getTranslatedNames getReviewSettings listStorefrontReviews getNewsletterSettings listProductFeeds \
+    getProductFeed listProductFeedGaps listImportUndoConflicts listBulkChangeUndoConflicts \
     listThemes getTheme getThemeFiles getLiveTheme listCheckoutRules getCheckoutRule listConditionVariables \
     getConsoleSettings getFrontEnd getCss listScripts getScript \
     listLanguages getLanguageTemplate getRootFiles createSocketTicket getPausedWork";

@@ -91,6 +91,7 @@ struct ReviewReply {
 }
 
 async fn list(call: Call) -> ApiResult<Reply> {
+    call.check_whole_shop("reviews")?;
     let query = call.query()?;
     let status = query.read_choice("status", &ReviewStatus::ALL, ReviewStatus::as_str)?;
     let product = query.read_given("product_id", "a product id such as prd_01…", |text| {
@@ -111,6 +112,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
 }
 
 async fn one(call: Call) -> ApiResult<Reply> {
+    call.check_whole_shop("reviews")?;
     let id = path_id::<Review>(&call)?;
     let rows = call.view(Reading::One).await?;
     let document = find(&rows, id)?;
