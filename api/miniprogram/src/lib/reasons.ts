@@ -70,7 +70,6 @@ const CARD_TEXTS: Record<string, string> = {
   EXPIRED: '礼品卡已过期',
   CURRENCY: '礼品卡的币种不同',
   BUYS_GIFT_CARDS: '礼品卡不能用于购买礼品卡',
-  PRESALE: '预售订单中，礼品卡须足以支付整笔款项',
 };
 
 const INPUTS: Record<string, string> = {

@@ -24,8 +24,9 @@ async function take(step: 'cancel' | 'confirm-receipt') {
 }
 
 async function cancel() {
-  const { deposit_kept_on_cancel, deposit_refundable, payment_status } = props.order;
-  const losesDeposit = deposit_kept_on_cancel || (payment_status === 'PARTIALLY_PAID' && deposit_refundable === false);
+  const { deposit_kept_on_cancel, deposit_refundable, status } = props.order;
+  const losesDeposit =
+    deposit_kept_on_cancel || (/^(DEPOSIT_PAID|AWAITING_BALANCE)$/.test(status) && deposit_refundable === false);
   if (await confirm(losesDeposit ? '取消后定金不予退还，确定取消吗？' : '确定取消该订单吗？')) await take('cancel');
 }
 
