@@ -101,7 +101,7 @@ function Order({ first, bank, transfers, cash, giftCards, methods, regions, coun
     order.receipts?.findLast((/** @type {any} */ one) => one.provider !== 'gift_card')?.provider ??
     (!stepTo(order, 'PAYING') && order.payment_provider);
   const losesDeposit =
-    order.deposit_kept_on_cancel || (order.payment_status === 'PARTIALLY_PAID' && order.deposit_refundable === false);
+    order.deposit_kept_on_cancel || (['DEPOSIT_PAID', 'AWAITING_BALANCE'].includes(order.status) && order.deposit_refundable === false);
   const question = losesDeposit ? t('Cancel this order? You will lose your deposit.') : t('Cancel this order?');
   const { carrier, tracking_no } = wholeShipment(order) ?? {};
   const shipment = [order.shipping_method?.name, carrier].filter(Boolean).join(' · ');

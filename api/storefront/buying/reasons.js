@@ -127,7 +127,6 @@ export const cardObstacle = reason =>
     EXPIRED: t('This gift card has expired.'),
     CURRENCY: t('This gift card is in another currency.'),
     BUYS_GIFT_CARDS: t('A gift card can’t pay for other gift cards.'),
-    PRESALE: t('In a presale, a gift card must cover the whole payment.'),
     TEST: t('This gift card comes from a test order.'),
   })[reason] ?? t('This gift card can’t be used at the moment. Please contact the shop.');
 

@@ -40,7 +40,8 @@ export function reportPurchase({ order_no, short_no, status, payment_status, pay
   const latest = memory.latestOrder.get();
   const isDue = latest?.no === order_no && !latest.isReported && latest.until > Date.now() && memory.hasScripts.get();
   const isPaidLater = status === 'CONFIRMED' || /^(bank_transfer|manual_)/.test(payment_provider);
-  const isSold = status !== 'CANCELLED' && (isPaidLater || ['PAID', 'PARTIALLY_PAID'].includes(payment_status));
+  const hasDeposit = ['DEPOSIT_PAID', 'AWAITING_BALANCE'].includes(status);
+  const isSold = status !== 'CANCELLED' && (isPaidLater || hasDeposit || payment_status === 'PAID');
   if (!isDue || !isSold) return;
 
   memory.latestOrder.set({ ...latest, isReported: true });

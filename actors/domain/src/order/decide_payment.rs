@@ -54,8 +54,9 @@ pub(super) fn pay_by_card(order: &Order, card: &OfferedCard, now_ms: i64, levels
 
     let request = &PaymentRequest { reference: card.last_characters.clone(), ..PaymentMethod::GiftCard.into() };
     let amount = order.payable_by_card(card.balance, due).map_err(CodedRefusal::from)?;
-    let events =
-        if amount == due { receive(order, request, now_ms, levels)? } else { receive_part(order, request, amount)? };
+    // An order that would refuse the whole amount takes no part of it either.
+    let whole = receive(order, request, now_ms, levels)?;
+    let events = if amount == due { whole } else { receive_part(order, request, amount)? };
     let events = extended(order, events, Part::PaidByCard(card.id));
     Ok(if card.is_test { extended(order, events, Part::TestPayment(card.id)) } else { events })
 }
@@ -152,7 +153,9 @@ fn extended(order: &Order, mut events: Vec<OrderEvent>, part: Part) -> Vec<Order
 fn receive(order: &Order, payment: &PaymentRequest, now_ms: i64, levels: &CustomerLevels) -> OrderDecision {
     use OrderStatus::{AwaitingBalance, Confirmed, Created, DepositPaid, OnHold, Paid, Paying};
     let (from, method) = (order.status(), payment.method);
-    let is_repeated_deposit = payment.instalment == Some(Instalment::Deposit) && order.received_minor().is_some();
+    let is_repeated_deposit = payment.instalment == Some(Instalment::Deposit)
+        && order.received_minor().is_some()
+        && (order.presale().is_none() || order.has_deposit());
     let Some(amount) = order.amount_due().filter(|_| !is_repeated_deposit) else {
         return match from {
             _ if from.is_cancelled() => Err(invalid_transition(order, Paid)),

@@ -133,7 +133,7 @@ impl Order {
         let is_part =
             |due: Money| due.currency == receipt.amount.currency && (1..due.minor).contains(&receipt.amount.minor);
         self.amount_due().is_some_and(is_part)
-            && self.presale().is_none()
+            && (self.presale().is_none() || receipt.method == PaymentMethod::GiftCard)
             && (to == self.status() || to == OrderStatus::Created)
     }
 }

@@ -28,7 +28,6 @@ pub enum GiftCardObstacle {
     Test,
     Currency,
     BuysGiftCards,
-    Presale,
 }
 
 impl From<GiftCardObstacle> for CodedRefusal {
@@ -41,7 +40,6 @@ impl From<GiftCardObstacle> for CodedRefusal {
             GiftCardObstacle::Test => "was bought with test money: pay in another way",
             GiftCardObstacle::Currency => "has another currency than the order: pay in another way",
             GiftCardObstacle::BuysGiftCards => "cannot pay for other gift cards: pay them in another way",
-            GiftCardObstacle::Presale => "must cover the whole deposit or balance of a presale: pay in another way",
         };
         let details = json!({"provider": PaymentMethod::GiftCard, "reason": obstacle});
         Self::new(RefusalCode::PaymentMethodUnavailable, format!("the gift card {why}"), &details)
@@ -100,8 +98,6 @@ impl Order {
             Err(GiftCardObstacle::Currency)
         } else if room_minor <= 0 {
             Err(GiftCardObstacle::BuysGiftCards)
-        } else if self.presale().is_some() && amount != due {
-            Err(GiftCardObstacle::Presale)
         } else {
             Ok(amount)
         }

@@ -43,7 +43,8 @@ impl Order {
     pub fn rest_by_transfer_until_ms(&self) -> Option<i64> {
         self.paying_cards().next()?;
         let grace_ms = self.latest(|part| if let Part::TransferGrace(ms) = part { Some(*ms) } else { None })?;
-        Some(self.created_ms().saturating_add_unsigned(grace_ms))
+        let last_ms = self.presale().map_or(i64::MAX, |presale| presale.balance_until_ms);
+        Some(self.created_ms().saturating_add_unsigned(grace_ms).min(last_ms))
     }
 
     /// Returns the time until which the order waits for money in transit, if there is any.

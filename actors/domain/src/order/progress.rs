@@ -28,6 +28,18 @@ impl Order {
         (minor < self.total.minor).then(|| Money::new(minor, self.total.currency))
     }
 
+    /// Whether a presale has received all of its deposit, of which gift cards can pay parts.
+    pub(super) fn has_deposit(&self) -> bool {
+        let has_whole_receipt = || self.parts.iter().any(|(_, part)| matches!(part, Part::Receipt(_)));
+        self.presale().is_some() && (has_whole_receipt() || self.is_paid())
+    }
+
+    /// Returns the number of the receipts that have paid the deposit. They are the first ones.
+    pub(super) fn deposit_receipts(&self) -> usize {
+        let earlier = self.parts.iter().take_while(|(_, part)| !matches!(part, Part::Receipt(_)));
+        1 + earlier.filter(|(_, part)| matches!(part, Part::PartialReceipt(_))).count()
+    }
+
     /// Whether a deposit is paid back if the balance is never paid.
     pub fn is_deposit_refundable(&self) -> bool {
         self.presale().is_none_or(|presale| presale.missed == MissedBalance::Refund)
@@ -68,27 +80,28 @@ impl Order {
 
     /// Whether a presale's deposit, or at least half of what the order charges for, was paid.
     pub(super) fn is_substantially_paid(&self) -> bool {
-        self.received_minor().is_some_and(|paid| self.presale().is_some() || paid >= self.payable().minor - paid)
+        self.received_minor().is_some_and(|paid| self.has_deposit() || paid >= self.payable().minor - paid)
     }
 
     /// Whether promotions stay used after a cancellation, so that buying and cancelling cannot bypass their limits.
     /// An order that ends with a partial receipt has not bought anything.
     pub fn has_used_limits(&self) -> bool {
-        self.is_paid() || (self.presale().is_some() && self.received_minor().is_some())
+        self.is_paid() || self.has_deposit()
     }
 
     /// Returns the amount of the next payment; `None` if the order is paid or cancelled.
     pub fn amount_due(&self) -> Option<Money> {
-        match self.received_minor() {
-            _ if self.status().is_cancelled() || self.is_paid() => None,
-            None => Some(self.deposit().unwrap_or_else(|| self.payable())),
-            Some(received) => Some(Money::new(self.payable().minor - received, self.total.currency)),
+        if self.status().is_cancelled() || self.is_paid() {
+            return None;
         }
+
+        let owed = self.deposit().filter(|_| !self.has_deposit()).unwrap_or_else(|| self.payable());
+        Some(Money::new(owed.minor - self.received_minor().unwrap_or(0), owed.currency))
     }
 
     /// Returns which payment of a presale is the next one.
     pub fn instalment_due(&self) -> Option<Instalment> {
-        let next = if self.received_minor().is_none() { Instalment::Deposit } else { Instalment::Balance };
+        let next = if self.has_deposit() { Instalment::Balance } else { Instalment::Deposit };
         self.deposit().map(|_| next)
     }
 

@@ -95,7 +95,9 @@ impl Settlement {
         self.legs.extend(credits(order).into_iter().map(Leg::reversed));
         for (position, (_, PaymentReceipt { method, amount })) in order.receipts().enumerate() {
             let account = match method {
-                _ if order.is_deposit_forfeited() => LedgerAccount::ForfeitedDeposits,
+                _ if order.is_deposit_forfeited() && position < order.deposit_receipts() => {
+                    LedgerAccount::ForfeitedDeposits
+                }
                 PaymentMethod::GiftCard => {
                     self.cards.push((order.card_of(position), amount));
                     continue;

@@ -179,7 +179,7 @@ function actions(order, onShipped, needsNoParcel, methods) {
   const can = (/** @type {Order['status']} */ next) => order.allowed_transitions.includes(next);
   const isOpen = status !== 'REFUNDING' && order.fulfilment_status === 'UNFULFILLED' && (can('CANCELLED') || can('REFUNDING'));
   const keepsDeposit =
-    order.deposit_kept_on_cancel || (order.deposit_refundable === false && order.payment_status === 'PARTIALLY_PAID');
+    order.deposit_kept_on_cancel || (order.deposit_refundable === false && ['DEPOSIT_PAID', 'AWAITING_BALANCE'].includes(status));
   return [
     {
       path: 'ship',

@@ -35,7 +35,7 @@ export function Payment({ order }) {
   const isOwed = refunds.some(one => one.status === 'FAILED');
   const [label, tone, glyph] = {
     UNPAID: [t('Unpaid'), '', 'wait'],
-    PARTIALLY_PAID: [order.payments?.length ? deposit : t('Partly paid'), 'info', 'half'],
+    PARTIALLY_PAID: [order.payments?.length && !['CREATED', 'PAYING'].includes(order.status) ? deposit : t('Partly paid'), 'info', 'half'],
     PAID: order.refund_status === 'PARTIAL' ? paymentStatuses().PARTIALLY_REFUNDED : [t('Paid'), 'good', 'full'],
     REFUNDED: [t('Refunded'), '', 'stop'],
     OWED: [t('Refund owed'), 'bad', 'alert'],
