@@ -22,6 +22,7 @@ use agora_domain::{
     catalogue::{Category, ImportPart, Product},
     document::{DocumentBody, TERMS_LEVEL},
     fulfilment::LabelCopy,
+    ledger::LedgerAccount,
     order::Part,
     people::Actor,
     pricing::{Coupon, CouponStatus},
@@ -206,7 +207,7 @@ impl AuditRows {
 }
 
 /// Whether a program only passes on a buyer's purchase. The shop's key is the owner's, so it may also
-/// pay from the buyer's wallet.
+/// pay from the buyer's wallet. The list of a gift card is its statement, and lacks no payment.
 fn is_passed_on(actor: Actor, transaction: &Transaction) -> bool {
     let places =
         |change: &Change| matches!(change, Change::Order(_, event) if event.is_placement() && !waives_price(event));
@@ -214,9 +215,10 @@ fn is_passed_on(actor: Actor, transaction: &Transaction) -> bool {
         matches!(change, Change::Account(_, AccountEvent::Paid { .. } | AccountEvent::Captured { .. }))
     };
     let changes = || transaction.changes.iter();
+    let has_card = || transaction.legs.iter().any(|leg| matches!(leg.account, LedgerAccount::GiftCard(_)));
     actor.is_program()
         && matches!(transaction.outcome, Outcome::Order(_) | Outcome::Orders(_))
-        && if changes().any(spends) { actor == Actor::Shop } else { changes().any(places) }
+        && if changes().any(spends) { actor == Actor::Shop && !has_card() } else { changes().any(places) }
 }
 
 fn waives_price(event: &OrderEvent) -> bool {
