@@ -21,7 +21,7 @@ use crate::{
     flows::{
         automation_steps::{AutomationRunner, RunFailure, verdict},
         document_grants::failed,
-        documents,
+        documents, gift_card_sales,
         order_steps::{add_step, changed_order, placed_order},
     },
     quote::ConditionVerdict,
@@ -61,6 +61,11 @@ pub(super) async fn start(
     for (before, mut order) in orders {
         // The tag of one run can be the event of the next.
         let mut started = Vec::new();
+        if order.sells_only_gift_cards() {
+            // Its shipment starts runs a second time in this transaction.
+            let runs = documents::all_written::<AutomationRun>(decided)?.into_iter();
+            started.extend(runs.filter(|(_, run)| run.order_id == order.id).map(|(_, run)| run.automation_id.uid()));
+        }
         while let Some(mut runner) = next_runner(checkout, before.as_deref(), &order, &started)? {
             match runner.advance(decided).await {
                 // The first steps of a run add nothing to the transaction before they are refused.
@@ -134,6 +139,13 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &DocumentRequest) 
 
     let action = AutomationRunAction::Advance(Box::new(run));
     documents::perform_on::<AutomationRun>(checkout, id, stored.version, &action, &mut decided).await?;
+    // `gift_card_sales::follow` sees only an order that the run has changed.
+    if let Some(grant) = decided.grants.orders.first()
+        && changed_order(waiting.order_id, &decided)?.is_none()
+    {
+        let order = Arc::clone(&grant.terms);
+        Box::pin(gift_card_sales::ship_if_ready(checkout, &order, &mut decided)).await?;
+    }
     decided.outcome = Outcome::Document(id);
     Ok(decided)
 }

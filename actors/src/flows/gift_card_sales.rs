@@ -3,7 +3,7 @@
 //! A transaction can contain several steps of an order, but change a document only once. So this runs
 //! after every flow, on the order before and after all its steps.
 
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
 use agora_domain::{
     Entity, Money, Order, OrderCommand, OrderStatus, ShippingDetails,
@@ -42,9 +42,7 @@ pub(super) async fn follow(checkout: &Checkout<'_>, decided: &mut Decided) -> Fl
         }
 
         post(checkout, &before, &after, added_minor, decided)?;
-        if after.status() == OrderStatus::Paid && after.sells_only_gift_cards() && !awaits_check(checkout, decided)? {
-            ship(checkout, &after, decided).await?;
-        }
+        ship_if_ready(checkout, &after, decided).await?;
     }
     Ok(())
 }
@@ -105,17 +103,25 @@ fn post(
     Ok(())
 }
 
-/// Whether an automation that has just begun may still hold or cancel the order, which a shipment would prevent.
-fn awaits_check(checkout: &Checkout<'_>, decided: &Decided) -> FlowResult<bool> {
+/// Whether an automation may still hold or cancel the order, which a shipment would prevent.
+fn awaits_check(checkout: &Checkout<'_>, order: &Order, decided: &Decided) -> FlowResult<bool> {
     let rules = checkout.applied_rules()?;
-    let waiting = all_written::<AutomationRun>(decided)?.into_iter().filter(|(_, run)| run.next_at.is_some());
-    let automations = waiting.filter_map(|(_, run)| rules.automations.get(&run.automation_id.uid()));
+    let stored = ReadView::of(checkout.rows.as_ref())?.automation_runs(order.id)?;
+    let runs: BTreeMap<_, _> = stored.into_iter().chain(all_written::<AutomationRun>(decided)?).collect();
+
+    let waiting = runs.values().filter(|run| run.next_at.is_some());
+    let automations = waiting.filter_map(|run| rules.automations.get(&run.automation_id.uid()));
     let mut steps = automations.flat_map(|automation| &automation.steps);
     Ok(steps.any(|step| matches!(step.action, AutomationAction::Hold | AutomationAction::Cancel)))
 }
 
-/// The codes are all that such an order delivers, so it does not wait for staff.
-async fn ship(checkout: &Checkout<'_>, order: &Order, decided: &mut Decided) -> FlowResult<()> {
+/// The codes are all that an order of cards delivers, so it does not wait for staff.
+pub(super) async fn ship_if_ready(checkout: &Checkout<'_>, order: &Order, decided: &mut Decided) -> FlowResult<()> {
+    if order.status() != OrderStatus::Paid || !order.sells_only_gift_cards() || awaits_check(checkout, order, decided)?
+    {
+        return Ok(());
+    }
+
     let overtimes = Some(agreed_settings(checkout, order.id)?.overtimes());
     let command = OrderCommand::Ship { details: ShippingDetails::default(), overtimes, closes_plain: true };
     if order.holdings().units().is_empty() && Order::decide(Some(order), &command).is_ok() {

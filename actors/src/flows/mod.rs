@@ -82,7 +82,7 @@ mod unpaid;
 mod wallets;
 
 use agora_domain::{
-    Command, OrderCommand, ShippingDetails, SkuCommand, SkuEvent,
+    Command, Order, OrderCommand, ShippingDetails, SkuCommand, SkuEvent,
     aftersales::{Aftersale, OrderRevocation},
     agents::Commission,
     agents::{BalanceAdjustment, Withdrawal},
@@ -144,6 +144,10 @@ impl Checkout<'_> {
             }
             if gift_card_sales::changed_in(&decided).next().is_some() {
                 Box::pin(gift_card_sales::follow(self, &mut decided)).await?;
+                if is_automated {
+                    let is_sent: fn(&Order) -> bool = |order| order.sells_only_gift_cards() && order.was_shipped();
+                    Box::pin(automations::start(self, is_sent, &mut decided)).await?;
+                }
             }
             if agents::order_changes::concern_agents(&decided) {
                 Box::pin(agents::order_changes::book(self, &mut decided)).await?;
