@@ -5,6 +5,7 @@
 
 use agora_domain::{
     Change, Transaction,
+    ledger::Leg,
     people::{Actor, Origin},
 };
 use agora_raft::AppliedEntry;
@@ -67,6 +68,7 @@ pub fn time_of(entry: &AppliedEntry) -> Option<i64> {
 /// A transaction in the archive.
 pub struct ArchivedWrite {
     pub changes: Vec<Change>,
+    pub legs: Vec<Leg>,
     /// The shop, below the feature level that records actors.
     pub actor: Actor,
     pub time_ms: i64,
@@ -77,9 +79,9 @@ pub fn transactions(entry: &AppliedEntry) -> Result<Vec<ArchivedWrite>> {
     let Some(entry) = entry else { return Ok(Vec::new()) };
 
     let read = |bytes| {
-        let (Transaction { changes, .. }, rest) = codec::take(bytes)?;
+        let (Transaction { changes, legs, .. }, rest) = codec::take(bytes)?;
         let actor = if rest.is_empty() { Actor::Shop } else { codec::decode::<Origin>(rest)?.actor };
-        Ok(ArchivedWrite { changes, actor, time_ms: entry.header().log_time_ms })
+        Ok(ArchivedWrite { changes, legs, actor, time_ms: entry.header().log_time_ms })
     };
     entry.transactions().map(read).collect()
 }

@@ -197,6 +197,7 @@ function Revocations({ all }) {
     ACCESS_CHANGED: t('Changed'),
     SIGNED_OUT: t('Signed out'),
     ERASED: t('Personal data erased'),
+    BALANCE_CHANGED: t('Gift card'),
   };
   const shown = all.slice(0, SHOWN);
   if (shown.length === 0) return null;

@@ -96,7 +96,7 @@ pub fn preview_text(revocations: &Revocations) -> String {
         lines.push(format!("  and {unlisted} more, which --json lists: sign-outs, and customers' own passwords\n"));
     }
     format!(
-        "repeats    {} of access or personal data; nobody gains rights, and the last owner keeps access\n{}\
+        "repeats    {} of access, personal data or gift cards; nobody gains rights, and the last owner keeps access\n{}\
          if any of this is the damage, add --skip-revocations ACTOR, of:OBJECT or all\n",
         counted(count as u64, "later change"),
         lines.concat(),
@@ -115,6 +115,7 @@ fn line(revocation: &Revocation) -> Option<String> {
         RevocationKind::Disabled => "disabled",
         RevocationKind::AccessChanged => "changed",
         RevocationKind::Erased => "erased",
+        RevocationKind::BalanceChanged => "used or corrected",
     };
     let name = staff.map(|staff| format!(" ({}, {})", staff.email, staff.role.as_str())).unwrap_or_default();
     Some(format!("  {at}  {object_id}{name} {what} by {by}\n"))

@@ -137,6 +137,45 @@ fn revocations_and_erasures_outlast_restores() {
 }
 
 #[test]
+fn a_restore_keeps_the_money_of_a_gift_card_spent() {
+    let shop = Shop::new();
+    let node = shop.start();
+    let money = |minor: i64| json!({"amount": minor, "currency": "CNY"});
+    let ada = shop.call("POST", "/customers", &json!({"name": "Ada", "email": "ada@example.com"}));
+    let sku = shop.call("POST", "/skus", &json!({"sku_code": "A", "name": "A", "price": money(300)}));
+    shop.call("POST", "/stock/receive", &json!({"lines": [{"sku_id": sku["id"], "quantity": 9}]}));
+
+    let variant = json!({"code": "CARD", "price": money(500), "gift_card": true});
+    let product = shop.call("POST", "/products", &json!({"title": "Card", "status": "ACTIVE", "variants": [variant]}));
+    let sold = json!([{"sku_id": product["variants"][0]["sku_id"], "quantity": 1}]);
+    let sale = shop.call("POST", "/orders?&", &json!({"user_id": ada["id"], "items": sold}))["order_no"].take();
+    shop.call("POST", &format!("/wallets/{}/adjust", text(&ada, "id")), &json!({"amount": money(500)}));
+    shop.call("POST", "/payments", &json!({"order_no": sale, "provider": "balance"}));
+    shop.backup("create");
+    let card = shop.call("POST", "/gift-cards", &json!({"amount": money(1_000)}));
+    let point = format!("--to {}", card["log_index"]);
+
+    shop.call("POST", "/refunds", &json!({"order_no": sale, "amount": money(100)}));
+    let [kept, cancelled] = ["/orders", "/orders?"].map(|path| {
+        let items = json!([{"sku_id": sku["id"], "quantity": 1}]);
+        let order = shop.call("POST", path, &json!({"user_id": ada["id"], "items": items}));
+        shop.call("POST", &format!("/orders/{}/gift-cards", text(&order, "order_no")), &json!({"code": card["code"]}))
+    });
+    shop.wait_archived(&shop.call("POST", &format!("/orders/{}/cancel", text(&cancelled, "order_no")), &json!({})));
+    node.stop(Signal::KILL);
+
+    let id = text(&card, "id");
+    assert_eq!(shop.restore(&format!("{point} --skip-revocations of:{id}"))["repeated"][id], Value::Null);
+    assert!(text(&shop.restore(&point)["repeated"], id).contains("7.00"));
+
+    let _node = shop.start();
+    assert_eq!(shop.get("/gift-cards")["data"][1]["obstacle"], "DISABLED");
+    let restored = shop.get(&format!("/gift-cards/{id}"));
+    assert_eq!(restored["balance"], money(700));
+    assert!(restored["movements"].to_string().contains(text(&kept, "order_no")), "{restored}");
+}
+
+#[test]
 fn an_unsubscription_outlasts_a_restore() {
     let shop = Shop::new();
     let node = shop.start();

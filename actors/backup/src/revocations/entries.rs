@@ -9,6 +9,7 @@ use agora_domain::{
     AUDIT_LEVEL, Change, ClaimEvent, Document, DocumentCommand, DocumentEvent, Entity, Transaction,
     claim::claim_id,
     document::{DocumentRequest, DocumentRules, kinds::required_level},
+    ledger::Leg,
     people::{Actor, Origin},
     transaction::Outcome,
 };
@@ -20,6 +21,7 @@ use bytes::Bytes;
 
 use super::{
     Revocations,
+    card_spending::CardSpending,
     rules::{RepeatedWrite, RevocationRules},
 };
 use crate::{
@@ -40,18 +42,28 @@ impl Revocations {
     pub fn repeat(&self, rows: &dyn Rows, term: u64) -> Result<RepeatedRevocations> {
         let mut machine = Machine::open(rows).map_err(ArchiveError::failed)?;
         let mut rules = RevocationRules::new(ReadView::of(rows)?);
+        let mut spending = CardSpending::default();
         let mut tail = InheritedTail::default();
 
         for lost in &self.list {
             let view = ReadView::of(rows)?;
-            let changes = changes_of(&view, rules.decide(&view, lost)?)?.unwrap_or_else(|| {
+            let mut changes = changes_of(&view, rules.decide(&view, lost)?)?.unwrap_or_else(|| {
                 let advice = "NOT REPEATED at this feature level: finish the upgrade, and repeat it by hand";
                 rules.results.insert(lost.object_id.clone(), advice.to_owned());
                 Vec::new()
             });
 
+            let mut legs = Vec::new();
+            if let Some(movement) = lost.movement.filter(|_| !lost.is_skipped)
+                && let Some(correction) = spending.follow(&view, lost.document, movement)?
+            {
+                changes.push(correction.change);
+                legs = correction.legs;
+                rules.results.insert(lost.object_id.clone(), correction.result);
+            }
+
             let at = LogPosition { index: rows.applied() + 1, term };
-            let entry = entry_of(changes, machine.state(), term, lost.at.ms());
+            let entry = entry_of(changes, legs, machine.state(), term, lost.at.ms());
             let results = machine.apply_entry(rows, at, &entry).map_err(ArchiveError::failed)?.results;
             if !matches!(results[..], [TransactionResult::Applied(_)]) {
                 return Err(ArchiveError::Failed(format!("{}: {results:?}", lost.object_id)));
@@ -96,11 +108,10 @@ fn released_code(view: &ReadView, document: &Document, event: &DocumentEvent) ->
     Ok(claim.map(|claim| Change::Claim(id, ClaimEvent::Released { name: claim.name, owner: claim.owner })))
 }
 
-fn entry_of(changes: Vec<Change>, state: &StateHeader, term: u64, time_ms: i64) -> Bytes {
+fn entry_of(changes: Vec<Change>, legs: Vec<Leg>, state: &StateHeader, term: u64, time_ms: i64) -> Bytes {
     let is_audited = state.feature_level >= AUDIT_LEVEL && !changes.is_empty();
     let trace = u128::from(time_ms.unsigned_abs());
-    let transaction =
-        Transaction { key: None, trace, decided_at: 0, changes, legs: Vec::new(), outcome: Outcome::None };
+    let transaction = Transaction { key: None, trace, decided_at: 0, changes, legs, outcome: Outcome::None };
     let mut bytes = codec::encode(&transaction);
     if is_audited {
         bytes.extend(codec::encode(&Origin { actor: Actor::Shop, address: None }));

@@ -5,6 +5,7 @@
 //!
 //! This file finds them, `rules` decides what each means for the restored rows, and `entries` writes it.
 
+mod card_spending;
 mod entries;
 mod rules;
 
@@ -18,6 +19,7 @@ use agora_domain::{
     AccountEvent, AccountId, Change, DocumentEvent, Uid,
     buyers::{Customer, CustomerIdentity, CustomerSession, CustomerStatus, Subscriber, SubscriberStatus},
     document::{DocumentBody, DocumentKind, DocumentRules},
+    ledger::LedgerAccount,
     payments::GiftCard,
     people::{Actor, ApiKey, AuditTopic, Session, Staff, StaffStatus},
     privacy::Erasure,
@@ -27,6 +29,7 @@ use agora_storage::{codec, snapshot::SnapshotHeader};
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use self::card_spending::CardMovement;
 pub use self::entries::RepeatedRevocations;
 use crate::{error::Result, repository::Repository, segment::ArchivedWrite};
 
@@ -47,9 +50,10 @@ pub enum RevocationKind {
     IdentityRemoved,
     Erased,
     ConnectionDeleted,
+    BalanceChanged,
 }
 
-/// A change that may have taken access or personal data away.
+/// A change that may have taken access, personal data or a gift card's money away.
 #[derive(Clone, Serialize, JsonSchema)]
 #[schemars(inline)]
 pub struct Revocation {
@@ -73,6 +77,7 @@ pub struct Revocation {
     pub is_skipped: bool,
     #[serde(skip)]
     actor: Actor,
+    /// 0 for a movement.
     #[serde(skip)]
     document_kind: u16,
     #[serde(skip)]
@@ -80,9 +85,28 @@ pub struct Revocation {
     /// The content after the change. Empty if the document was removed.
     #[serde(skip)]
     body: Arc<str>,
+    #[serde(skip)]
+    movement: Option<CardMovement>,
 }
 
 impl Revocation {
+    fn new(write: &ArchivedWrite, kind: RevocationKind, object_id: String, document: Uid) -> Self {
+        Self {
+            kind,
+            object_id,
+            by: write.actor.to_string(),
+            object_name: None,
+            by_name: None,
+            at: Timestamp::clamped(write.time_ms),
+            is_skipped: false,
+            actor: write.actor,
+            document_kind: 0,
+            document,
+            body: Arc::default(),
+            movement: None,
+        }
+    }
+
     /// Returns the member of staff after the change, if it concerns one.
     pub fn staff(&self) -> Option<Staff> {
         Staff::parse(&self.body).ok()
@@ -132,15 +156,12 @@ impl Revocations {
     }
 
     pub(crate) fn add(&mut self, write: &ArchivedWrite) {
-        // The restored shop ends old sessions and erases old guests itself, by its restored settings.
-        if write.actor == Actor::Timer {
-            return;
-        }
-
         for change in &write.changes {
             match change {
                 Change::Account(id, AccountEvent::Created { .. }) => self.note_new(id.0),
-                Change::Document(id, event) => self.add_event(write, *id, event),
+                Change::Account(id, event) => self.add_movement(write, *id, event),
+                // The restored shop ends old sessions and erases old guests itself, by its restored settings.
+                Change::Document(id, event) if write.actor != Actor::Timer => self.add_event(write, *id, event),
                 _ => {}
             }
         }
@@ -160,32 +181,41 @@ impl Revocations {
         let document_kind = event.kind();
         let verb = event_type.rsplit('.').next().unwrap_or_default();
         let Some((kind, object_id)) = self.classify(document_kind, document, verb, &body) else { return };
-        if self.new_objects.contains(&document) {
+        self.push(Revocation { document_kind, body, ..Revocation::new(write, kind, object_id, document) });
+    }
+
+    fn add_movement(&mut self, write: &ArchivedWrite, card: AccountId, event: &AccountEvent) {
+        let posts_to = |wanted: LedgerAccount| write.legs.iter().any(|leg| leg.account == wanted);
+        let Some(amount) = event.balance_change().filter(|_| posts_to(LedgerAccount::GiftCard(card))) else { return };
+        let found = |kind| Revocation::new(write, kind, format!("{}{}", GiftCard::KIND.id_prefix, card.0), card.0);
+        let order = if let AccountEvent::Paid { order, .. } | AccountEvent::Refunded { order, .. } = event {
+            Some(*order)
+        } else {
+            None
+        };
+
+        if order.is_some() || posts_to(LedgerAccount::GiftCardFunding) {
+            let movement = Some(CardMovement { minor: amount.minor, order });
+            self.push(Revocation { movement, ..found(RevocationKind::BalanceChanged) });
+        } else if amount.minor < 0 {
+            // Its sale was refunded. That takes the money when staff record it again.
+            self.push(Revocation { document_kind: GiftCard::KIND.number, ..found(RevocationKind::Disabled) });
+        }
+    }
+
+    fn push(&mut self, found: Revocation) {
+        if self.new_objects.contains(&found.document) {
             return;
         }
 
-        let count = self.counts.entry(document_kind).or_default();
+        let count = self.counts.entry(found.document_kind).or_default();
         *count += 1;
         if *count > PER_KIND_MAX {
             self.is_partial = true;
             return;
         }
 
-        let actor = write.actor;
-        let at = Timestamp::clamped(write.time_ms);
-        self.list.push(Revocation {
-            kind,
-            object_id,
-            by: actor.to_string(),
-            object_name: None,
-            by_name: None,
-            at,
-            is_skipped: false,
-            actor,
-            document_kind,
-            document,
-            body,
-        });
+        self.list.push(found);
     }
 
     /// Returns the meaning of an event and the id of its object, if it may be a revocation.
@@ -201,7 +231,7 @@ impl Revocations {
             return Some((RevocationKind::Erased, Erasure::parse(body).ok()?.customer_id.to_string()));
         }
         if kind == GiftCard::KIND.number {
-            let is_stopped = GiftCard::parse(body).ok().is_none_or(|card| card.disabled || card.paid_minor() == 0);
+            let is_stopped = GiftCard::parse(body).ok().is_none_or(|card| card.disabled);
             return is_stopped.then(|| (RevocationKind::Disabled, format!("{}{id}", GiftCard::KIND.id_prefix)));
         }
         if kind == Subscriber::KIND.number {

@@ -53,7 +53,7 @@ impl RevocationRules {
         match lost.document_kind {
             kind if kind == Staff::KIND.number => self.restrict_staff(view, lost),
             kind if kind == Customer::KIND.number => self.restrict_customer(view, lost),
-            _ if lost.is_skipped => Ok(Vec::new()),
+            _ if lost.is_skipped || lost.movement.is_some() => Ok(Vec::new()),
             kind if kind == Erasure::KIND.number => self.erase(view, lost),
             kind if kind == GiftCard::KIND.number => self.disable_card(view, lost),
             kind if kind == Subscriber::KIND.number => self.unsubscribe(view, lost),

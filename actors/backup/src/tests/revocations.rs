@@ -49,7 +49,7 @@ fn restored<T: DocumentBody>(original: &T, lost: &[(Uid, Actor, Value)]) -> [T; 
         later.as_object_mut().unwrap().extend(fields.as_object().unwrap().clone());
         let verb = if fields["password_hash"].is_null() { "changed" } else { "password_changed" };
         let changes = vec![written(*id, verb, &T::parse(&later.to_string()).unwrap())];
-        revocations.add(&ArchivedWrite { changes, actor: *actor, time_ms: 1 });
+        revocations.add(&ArchivedWrite { changes, legs: Vec::new(), actor: *actor, time_ms: 1 });
         revocations.list.last_mut().unwrap().is_skipped = *actor == SKIPPED;
     }
     revocations.repeat(&*shop.rows, 1).unwrap();
