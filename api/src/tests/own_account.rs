@@ -123,7 +123,18 @@ async fn a_member_of_staff_can_be_restricted_to_one_customer_for_some_time() {
 /// once `support_sees_contact_data_only_masked` covers it.
 #[test]
 fn no_response_contains_unmasked_contact_data_of_customers() {
-    let masked = ["Address", "SavedAddress", "Customer", "Cart", "Order", "PastOrder", "Identity"];
+    let masked = [
+        "Address",
+        "SavedAddress",
+        "Customer",
+        "Cart",
+        "Order",
+        "PastOrder",
+        "Identity",
+        "Enquiry",
+        "Subscriber",
+        "GiftCardDetails",
+    ];
     // The preview of a file with people needs `customers:write`.
     let closed_to_support = [
         "Profile",
@@ -134,6 +145,9 @@ fn no_response_contains_unmasked_contact_data_of_customers() {
         "ImportedAddress",
         "ImportedCustomer",
         "ImportedOrder",
+        "ImportedGiftCard",
+        "IssuedGiftCard",
+        "GiftCard",
         "InvoiceParty",
         "BillingDetails",
     ];

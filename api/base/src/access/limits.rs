@@ -456,10 +456,30 @@ impl RequestLimits {
     ///
     /// # Errors
     /// 429 if the client had no guess left, whatever the value of `unknown`.
-    pub fn count_card_guesses(&self, principal: Principal, network: Option<IpAddr>, unknown: u64) -> ApiResult<()> {
-        let limit = self.config().coupon_guesses_per_minute;
-        buyer_clients(principal, network)
-            .try_for_each(|client| self.count_client((client, LimitedAction::GiftCardGuess), limit, unknown).map(drop))
+    pub fn count_card_guesses(
+        &self,
+        principal: Principal,
+        network: Option<IpAddr>,
+        order: Option<Uid>,
+        unknown: u64,
+    ) -> ApiResult<()> {
+        /// A program passes on the typing errors of all its buyers.
+        const BUYERS_PER_KEY: u64 = 10;
+
+        let count = |client: LimitedClient, buyers: u64| {
+            let limit = self.config().coupon_guesses_per_minute.saturating_mul(buyers);
+            self.count_client((client, LimitedAction::GiftCardGuess), limit, unknown).map(drop)
+        };
+        // One buyer must not use up the guesses of a key.
+        if let Some(order) = order.filter(|_| principal.actor().is_program()) {
+            count(LimitedClient::Person(order), 1)?;
+        }
+        match principal {
+            Principal::Shop => count(LimitedClient::ShopKey, BUYERS_PER_KEY),
+            Principal::Program(id) => count(LimitedClient::Key(id), BUYERS_PER_KEY),
+            Principal::Staff(id) => count(LimitedClient::Person(id), 1),
+            _ => buyer_clients(principal, network).try_for_each(|client| count(client, 1)),
+        }
     }
 
     /// Counts wrong passwords of a closed shop like [`Self::count_guesses`], with a counter of their own.

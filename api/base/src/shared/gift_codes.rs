@@ -2,7 +2,7 @@
 
 use agora_actors::{Consistency, ReadView, read::StoredGiftCard};
 use agora_domain::{
-    Uid,
+    OrderId, Uid,
     order::GiftCardObstacle,
     payments::{GiftCard, SealedGiftCode},
     time::Timestamp,
@@ -59,7 +59,7 @@ pub struct GiftCardCode {
 ///
 /// # Errors
 /// 404 for an unknown code, and 429 after too many of them.
-pub async fn card_in_body(call: &mut Call) -> ApiResult<(ReadView, StoredGiftCard)> {
+pub async fn card_in_body(call: &mut Call, order: Option<OrderId>) -> ApiResult<(ReadView, StoredGiftCard)> {
     let GiftCardCode { code } = parse(&call.body().await?)?;
     let mut check = Check::default();
     let code = check.read("/code", code);
@@ -67,10 +67,12 @@ pub async fn card_in_body(call: &mut Call) -> ApiResult<(ReadView, StoredGiftCar
 
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     let found = view.document_by_code::<GiftCard>(&hash)?.map_or(Ok(None), |document| view.gift_card(document.id))?;
-    // A program passes on the typing errors of all its buyers.
-    if !call.requester().actor.is_program() {
-        call.api.limits.count_card_guesses(call.principal(), call.network, u64::from(found.is_none()))?;
-    }
+    call.api.limits.count_card_guesses(
+        call.principal(),
+        call.network,
+        order.map(|id| id.0),
+        u64::from(found.is_none()),
+    )?;
 
     let unknown = || Problem::new(Code::NotFound, "no gift card has this code: check it for typing errors");
     Ok((view, found.ok_or_else(unknown)?))

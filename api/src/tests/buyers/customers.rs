@@ -164,7 +164,11 @@ async fn support_sees_contact_data_only_masked() {
     assert_eq!(find("bob%40ex").await, json!([]));
     let found = find("%2B8613800001234").await;
     assert_eq!(json!([found[0]["email"], found[0]["phone"]]), json!(["b***@example.com", "***1234"]));
-    for path in ["/api/v2/customers", &guest.cart, "/api/v2/orders", &order, "/api/v2/exports/orders?details=true"] {
+    let cards = "/api/v2/gift-cards";
+    bench.write(post(cards, json!({"amount": money(1), "email": "bob@example.com"}))).await.expect(201);
+    for path in
+        ["/api/v2/customers", &guest.cart, cards, "/api/v2/orders", &order, "/api/v2/exports/orders?details=true"]
+    {
         for (key, is_shown) in [(SHOP_KEY, true), (&support, false)] {
             let got = bench.send(with(get(path), key)).await;
             let body = String::from_utf8_lossy(&got.body);

@@ -37,7 +37,7 @@ pub fn endpoints() -> Vec<Endpoint> {
 
 async fn pay(mut call: Call) -> ApiResult<Reply> {
     let order = call.order_in_path()?;
-    let card = card_in_body(&mut call).await?.1.id;
+    let card = card_in_body(&mut call, Some(order)).await?.1.id;
     call.check_order(order).await?;
 
     let written = call.write(Command::OrderAction { order, action: OrderAction::PayByCard(card) }).await?;

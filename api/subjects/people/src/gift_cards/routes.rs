@@ -99,7 +99,9 @@ struct GiftCardDetails {
 
 fn details(call: &Call, view: &ReadView, document: &Document) -> ApiResult<GiftCardDetails> {
     let shop = &call.api.shop;
-    let stored = view.gift_card(document.id)?.ok_or_else(|| Problem::storage("a gift card has no account"))?;
+    let mut stored = view.gift_card(document.id)?.ok_or_else(|| Problem::storage("a gift card has no account"))?;
+    stored.card.email = stored.card.email.map(|email| call.caller.shown_email(email));
+
     Ok(GiftCardDetails {
         obstacle: view.gift_card_obstacle(&stored, &shop.rules()?.checkout, shop.wall_ms())?,
         balance: stored.balance.into(),
@@ -127,7 +129,7 @@ async fn read(call: Call) -> ApiResult<Reply> {
 }
 
 async fn balance(mut call: Call) -> ApiResult<Reply> {
-    let (view, stored) = card_in_body(&mut call).await?;
+    let (view, stored) = card_in_body(&mut call, None).await?;
     Ok(Reply::json(Success::Ok, &GiftCardBalance::of(&call.api, &view, &stored)?))
 }
 
