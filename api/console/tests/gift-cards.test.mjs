@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
-import { PHONE, assertAccessible, dialog, open, page, signIn } from './browser.mjs';
-import { beginToBuy, fill, orderPath, press, product, see, unique } from './buyer.mjs';
+import { PHONE, assertAccessible, dialog, open, page, signIn, visit } from './browser.mjs';
+import { add, beginToBuy, fill, newEmail, orderPath, press, product, see, unique } from './buyer.mjs';
 import { api, cny, home, signInApi } from './shop.mjs';
 
 before(signInApi);
@@ -17,7 +17,7 @@ async function redeem(code) {
 
 test('two cards pay a part of a guest’s order, and get it back when it is cancelled', async () => {
   const other = await api('POST', '/gift-cards', { amount: cny(2_000) });
-  await page.goto(`${home}/console/`);
+  await visit({ bypassCSP: true });
   await signIn();
   await open('/gift-cards');
   await assertAccessible('/gift-cards');
@@ -52,9 +52,13 @@ test('two cards pay a part of a guest’s order, and get it back when it is canc
 test('a bought card shows its code after the payment, and pays a whole order', async () => {
   const variants = [{ code: unique(), price: cny(50_000), gift_card: true }];
   const { slug } = await api('POST', '/products', { title: unique(), status: 'ACTIVE', variants });
-  await beginToBuy({ path: `/p/${slug}` });
+  await visit({}, '');
+  await add({ path: `/p/${slug}` });
+  await page.goto(`${home}/checkout`);
+  await fill('E-mail', newEmail());
   await page.getByLabel('Demo payment').check();
   await press(/^Place order/);
+  await press('Pay ¥500.00');
   const code = await page.locator('.gift-cards code').filter({ hasText: '-' }).innerText();
 
   await beginToBuy(await product());

@@ -82,6 +82,8 @@ fn every_kind_has_a_resource_and_every_resource_a_kind() {
             "Payment" => "PaymentAttempt".to_owned(),
             "Shipment" => "Parcel".to_owned(),
             "Transfer" => "StockTransfer".to_owned(),
+            // It is read with the balance of its wallet.
+            "GiftCard" => "GiftCardDetails".to_owned(),
             _ => schema,
         };
         assert!(schemas.get(&schema).is_some(), "there is no schema {schema}: add it to the lib.rs of its subject");

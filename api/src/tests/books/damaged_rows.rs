@@ -99,9 +99,24 @@ async fn trading_shop() -> CopiedRows {
     CopiedRows::of(&bench)
 }
 
+async fn shop_with_sold_card() -> CopiedRows {
+    let bench = Bench::with_paused_clock().await;
+    let variant = json!({"code": "CARD", "price": money(500), "gift_card": true});
+    let product = json!({"title": "Gift card", "status": "ACTIVE", "variants": [variant]});
+    let card = text(&bench.write(post("/api/v2/products", product)).await.expect(201)["variants"][0]["sku_id"]);
+
+    let order = bench.place(&bench.account(900).await, &[(&card, 1)]).await.expect(201);
+    bench
+        .write(post("/api/v2/payments", json!({"order_no": order["order_no"], "provider": "balance"})))
+        .await
+        .expect(201);
+    CopiedRows::of(&bench)
+}
+
 #[tokio::test(start_paused = true)]
 async fn every_rule_finds_its_difference() {
     let rows = trading_shop().await;
+    let cards = shop_with_sold_card().await;
     let set = |kind, pointer, value: Value| rows.documents(kind, Some((pointer, value)));
     let cases: Vec<(CopiedRows, &[BooksRule])> = vec![
         (rows.clone(), &[]),
@@ -139,6 +154,8 @@ async fn every_rule_finds_its_difference() {
         (set("agent_balance", "/withdrawing_minor", json!(1)), &[AgentEntries, AgentWithdrawals, AgentLedger]),
         (set("invoice", "/gross_minor", json!(1)), &[InvoiceTotal]),
         (set("invoice", "/tax_minor", json!(1)), &[InvoiceTax]),
+        (cards.documents("gift_card", Some(("/revoked_minor", json!(1)))), &[GiftCardSale]),
+        (cards.without(Kind::Ledger), &[WalletBalance, GiftCardBalance]),
         (rows.with_credit(LedgerAccount::Bank), &[TrialBalance]),
         (rows.with_credit(LedgerAccount::ShippingIncome), &[TrialBalance, Shipping]),
         (rows.with_credit(LedgerAccount::TaxPayable), &[TrialBalance, Tax]),

@@ -3,7 +3,8 @@
 use agora_api_base::response::{schema::merge, time::Time};
 use futures_util::future::join_all;
 
-use super::{super::mailbox::Mailbox, *};
+use super::*;
+use crate::tests::{mailbox::Mailbox, provider_bench::pass_minutes};
 
 /// A shop with tea at 10.00 and a gift card at 50.00.
 struct CardShop {
@@ -15,11 +16,10 @@ struct CardShop {
 
 impl CardShop {
     async fn open() -> Self {
-        Self::with(Mailbox::config()).await
+        Self::of(Bench::with(Mailbox::config()).await).await
     }
 
-    async fn with(config: ApiConfig) -> Self {
-        let bench = Bench::with(config).await;
+    async fn of(bench: Bench) -> Self {
         bench.offer_all_methods().await;
         let variant = json!({"code": "CARD", "price": money(5_000), "gift_card": true});
         let product = json!({"title": "Gift card", "status": "ACTIVE", "variants": [variant]});
@@ -80,6 +80,24 @@ impl CardShop {
     async fn assert_refused(&self, order: &str, code: &str, reason: &str) {
         let problem = self.redeem(order, code).await.problem(409, "PAYMENT_METHOD_UNAVAILABLE");
         assert_eq!(problem["details"]["reason"], reason);
+    }
+
+    /// Sells with a deposit of 2.00 that a cancellation keeps.
+    async fn open_presale(&self, balance_in_ms: i64) {
+        let from_ms = self.bench.state.shop.wall_ms() + balance_in_ms;
+        let presale = json!({
+            "code": "PRE", "type": "PRESALE", "deposit_minor": 200, "worth_minor": 200, "missed": "FORFEIT",
+            "balance_starts_at": Time(from_ms), "balance_ends_at": Time(from_ms + 3_600_000),
+        });
+        self.post("promotions", presale).await.expect(201);
+    }
+
+    async fn pay_online(&self, order: &str) -> Value {
+        self.post("payments?wait=30s", json!({"order_no": order, "provider": "mock"})).await.expect(201)
+    }
+
+    async fn automate(&self, trigger: &str, steps: Value) {
+        self.post("automations", json!({"name": "Cards", "trigger": trigger, "steps": steps})).await.expect(201);
     }
 
     async fn open_mail(&self) {
@@ -192,7 +210,7 @@ async fn a_refund_takes_back_the_unused_card_and_never_pays_for_spent_money() {
 async fn a_dispute_blocks_a_card_and_costs_only_what_was_spent_until_it_is_won() {
     let shop = CardShop::open().await;
     let sale = shop.place(0, 1).await;
-    let payment = shop.post("payments?wait=30s", json!({"order_no": sale, "provider": "mock"})).await.expect(201);
+    let payment = shop.pay_online(&sale).await;
     let code = shop.codes(&sale).await.remove(0);
     assert_eq!(shop.read(&format!("orders/{sale}")).await["status"], "SHIPPED");
     assert_eq!(shop.redeem(&shop.place(2, 0).await, &code).await.expect(200)["test"], true);
@@ -249,7 +267,7 @@ async fn a_refund_revives_an_expired_card_and_can_put_other_money_on_a_new_one()
 async fn neither_guesses_nor_ids_nor_the_feed_lead_to_the_money_of_a_card() {
     let mut config = ApiConfig::default();
     config.limits.coupon_guesses_per_minute = 1;
-    let shop = CardShop::with(config).await;
+    let shop = CardShop::of(Bench::with(config).await).await;
     let request = post("/api/v2/gift-cards", json!({"amount": money(5_000)})).key("once");
     let card = shop.bench.write(request.clone()).await.expect(201);
     assert_eq!(shop.bench.write(request).await.expect(201), card);
@@ -272,6 +290,14 @@ async fn neither_guesses_nor_ids_nor_the_feed_lead_to_the_money_of_a_card() {
     let stored = format!("{:?}", shop.bench.state.shop.read_local().unwrap().feed_between(0, u64::MAX).unwrap());
     assert!(stored.contains("sealed_code") && !stored.contains(&code) && !stored.contains(&code.replace('-', "")));
     assert!(!shop.read("changes?after=0&limit=1000").await.to_string().contains("sealed_code"));
+
+    for status in [404, 429] {
+        shop.redeem(&order, "AAAA-BBBB").await.expect(status);
+    }
+    let others = join_all((0..20).map(|_| shop.place(1, 0))).await;
+    let typos = join_all(others.iter().map(|other| shop.redeem(other, "AAAA-BBBB"))).await;
+    let answered = typos.iter().filter(|got| got.status == 404).count();
+    assert!(answered >= 9 && typos.iter().any(|got| got.status == 429), "{answered}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -336,4 +362,130 @@ async fn an_import_never_refills_a_card_and_its_undo_keeps_the_used_ones() {
     assert_eq!(conflicts.as_object().unwrap().len(), 1, "{conflicts}");
     assert_eq!(shop.bench.books().await["gift_cards"], -1_550);
     shop.bench.send(balance_check("AAAABBBB2222")).await.problem(404, "NOT_FOUND");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn cards_pay_parts_of_a_presale_and_only_its_deposit_is_forfeited() {
+    let shop = CardShop::open().await;
+    shop.open_presale(-60_000).await;
+    let orders = [shop.place(1, 0).await, shop.place(1, 0).await];
+    for order in &orders {
+        assert_eq!(shop.redeem(order, &shop.issue(50).await).await.expect(200)["amount_due"], money(150));
+        assert_eq!(shop.pay_online(order).await["amount"], money(150));
+        assert_eq!(shop.redeem(order, &shop.issue(300).await).await.expect(200)["amount_due"], money(500));
+    }
+
+    assert_eq!(shop.pay(&orders[0]).await["status"], "PAID");
+    shop.cancel(&orders[1]).await.expect(200);
+    let books = shop.bench.books().await;
+    assert_eq!(
+        json!([books["gift_cards"], books["forfeited_deposits"], books["sales_revenue"]]),
+        json!([-300, -200, -1_000])
+    );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_part_of_a_deposit_returns_and_no_card_pays_a_balance_early() {
+    let shop = CardShop::open().await;
+    shop.open_presale(3_600_000).await;
+    let code = shop.issue(50).await;
+    let order = shop.place(1, 0).await;
+    shop.redeem(&order, &code).await.expect(200);
+    shop.cancel(&order).await.expect(200);
+
+    let order = shop.place(1, 0).await;
+    assert_eq!(shop.pay(&order).await["status"], "DEPOSIT_PAID");
+    shop.redeem(&order, &code).await.expect(409);
+    assert_eq!(shop.balance(&code).await, 50);
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_order_of_cards_starts_each_automation_once_and_waits_for_a_check() {
+    let shop = CardShop::of(Bench::with_paused_clock().await).await;
+    for event in ["paid", "shipped"] {
+        shop.automate(&format!("order.{event}"), json!([{"action": "TAG", "tag": event}])).await;
+    }
+    let sent = shop.pay(&shop.place(0, 1).await).await;
+    assert_eq!(json!([sent["status"], sent["tags"]]), json!(["SHIPPED", ["paid", "shipped"]]));
+    assert_eq!(column(&shop.read("automation-runs").await["data"], "status"), json!(["DONE", "DONE"]));
+
+    let is_large = json!({"action": "CHECK", "condition": "cart.quantity >= 5"});
+    shop.automate("order.placed", json!([{"action": "WAIT", "duration": "1m"}, is_large, {"action": "CANCEL"}])).await;
+    let checked = shop.place(0, 1).await;
+    assert_eq!(shop.pay(&checked).await["status"], "PAID");
+    pass_minutes(2).await;
+    shop.bench.until(&format!("/api/v2/orders/{checked}"), |order| order["tags"] == sent["tags"]).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_card_is_created_and_spent_once_although_the_epoch_ends() {
+    let shop = CardShop::open().await;
+    let sale = shop.place(0, 1).await;
+    let orders = join_all((0..8).map(|_| shop.place(1, 0))).await;
+    let end_epoch = || shop.bench.state.shop.cluster().journal().end_reign("a test");
+
+    let payment = post(&format!("/api/v2/orders/{sale}/pay"), json!({"provider": "balance"})).key("sale");
+    shop.bench.write(payment.clone()).await.expect(200);
+    end_epoch();
+    shop.bench.write_through(payment).await.expect(200);
+    let code = json!({"code": shop.codes(&sale).await.remove(0)});
+
+    let requests =
+        orders.iter().map(|order| post(&format!("/api/v2/orders/{order}/gift-cards"), code.clone()).key(order));
+    let requests: Vec<Ask> = requests.collect();
+    let pay_all = || join_all(requests.iter().cloned().map(|request| shop.bench.write_through(request)));
+    tokio::join!(pay_all(), async {
+        tokio::time::sleep(std::time::Duration::from_millis(2)).await;
+        end_epoch();
+    });
+    assert_eq!(pay_all().await.iter().filter(|got| got.status == 200).count(), 5);
+    assert_eq!(shop.bench.books().await, json!({"sales_revenue": -5_000}));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn money_that_returns_to_a_card_has_time_to_be_spent() {
+    let shop = CardShop::open().await;
+    let in_hours = |hours: i64| json!(Time(shop.bench.state.shop.wall_ms() + hours * 3_600_000));
+    // Only the first card pays its whole order.
+    for (minor, hours, is_extended) in [(1_000, 1, true), (300, -1, true), (300, 1, false)] {
+        let card = shop.post("gift-cards", json!({"amount": money(minor)})).await.expect(201);
+        let path = format!("gift-cards/{}", text(&card["id"]));
+        let order = shop.place(1, 0).await;
+        shop.redeem(&order, &text(&card["code"])).await.expect(200);
+        shop.set(Method::PATCH, &path, json!({"expires_at": in_hours(hours)})).await;
+
+        shop.cancel(&order).await.expect(200);
+        assert_eq!(
+            text(&shop.read(&path).await["expires_at"]) > text(&in_hours(29 * 24)),
+            is_extended,
+            "{minor} {hours}"
+        );
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_chargeback_blocks_the_card_that_has_the_refund_of_the_same_money() {
+    let shop = CardShop::open().await;
+    let order = shop.place(2, 0).await;
+    let path = format!("payments/{}/reversals", text(&shop.pay_online(&order).await["pay_no"]));
+    shop.refund(&order, json!({"amount": money(500), "to": "GIFT_CARD"})).await.expect(201);
+    let code = shop.codes(&order).await.remove(0);
+
+    let lost = shop.post(&path, json!({"provider_ref": "dp", "status": "LOST", "amount": money(2_000)})).await;
+    assert!(lost.status < 300, "{}", lost.json());
+    shop.assert_refused(&shop.place(1, 0).await, &code, "BLOCKED").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_presale_is_held_if_the_rest_of_its_deposit_was_charged_back() {
+    let shop = CardShop::open().await;
+    shop.open_presale(-60_000).await;
+    let order = shop.place(1, 0).await;
+    shop.redeem(&order, &shop.issue(50).await).await.expect(200);
+    let path = format!("payments/{}/reversals", text(&shop.pay_online(&order).await["pay_no"]));
+
+    let lost = shop.post(&path, json!({"provider_ref": "dp", "status": "LOST"})).await;
+    assert!(lost.status < 300, "{}", lost.json());
+    assert_eq!(shop.pay(&order).await["status"], "ON_HOLD");
+    assert_eq!(shop.bench.books().await["chargebacks"], 150);
 }
