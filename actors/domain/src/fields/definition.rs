@@ -23,8 +23,10 @@ const KEY_CHARS_MAX: usize = 40;
 const CHOICES_MAX: usize = 100;
 /// Maximum distance of the limit of a date from today.
 const DAYS_MAX: i64 = 50_000;
-/// Maximum number of characters that a field can allow in a text.
+/// Maximum number of characters that a field can allow in a text that buyers enter or orders store.
 pub const FIELD_CHARS_MAX: i64 = 2_000;
+/// Maximum number of characters that any other field can allow in a text.
+pub const LONG_FIELD_CHARS_MAX: i64 = 16_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
@@ -104,8 +106,8 @@ pub struct OwnField {
     /// line: the earliest day that buyers can choose, in days after the order.
     #[schemars(transform = form::whole(-INTEGER_MAX, INTEGER_MAX))]
     pub min: Option<i64>,
-    /// The highest integer, or the most characters in a text: up to 2,000, and 200 with null. For a date:
-    /// the latest day, counted like `min`.
+    /// The highest integer, or the most characters in a text: 200 with null, and up to 16,000, or 2,000 for
+    /// orders, lines and `BUYER` fields. For a date: the latest day, counted like `min`.
     #[schemars(transform = form::whole(-INTEGER_MAX, INTEGER_MAX))]
     pub max: Option<i64>,
     /// Whether a text may have several lines.
@@ -224,7 +226,8 @@ impl OwnField {
 
         if let Some((min, max)) = limits {
             let allowed = match self.kind {
-                FieldType::Text => 1..=FIELD_CHARS_MAX,
+                FieldType::Text if is_entered || is_ordered => 1..=FIELD_CHARS_MAX,
+                FieldType::Text => 1..=LONG_FIELD_CHARS_MAX,
                 FieldType::Date => -DAYS_MAX..=DAYS_MAX,
                 _ => -INTEGER_MAX..=INTEGER_MAX,
             };

@@ -12,7 +12,10 @@ mod set;
 mod value;
 
 pub use self::{
-    definition::{DEFINITIONS_MAX, FIELD_CHARS_MAX, FIELDS_MAX, FieldAccess, FieldOwner, OwnField, OwnFieldTexts},
+    definition::{
+        DEFINITIONS_MAX, FIELD_CHARS_MAX, FIELDS_MAX, FieldAccess, FieldOwner, LONG_FIELD_CHARS_MAX, OwnField,
+        OwnFieldTexts,
+    },
     entries::{FieldCorrection, FieldEntry, OrderFields, check_entered_size, printed, surcharge_of, values_of},
     set::{OwnFields, ShownField},
     value::{FIELD_PREFIX, FieldType, FieldValue, FieldValues, GivenValues, ValueRule},

@@ -16,6 +16,8 @@ use crate::{
 
 /// Maximum size of the values of one object as JSON, in bytes.
 const VALUES_BYTES_MAX: usize = 16 * 1024;
+/// Maximum size of the values of a product, which has room for the longest text in any script.
+const PRODUCT_VALUES_BYTES_MAX: usize = 96 * 1024;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct OwnFields(pub BTreeMap<Uid, Arc<OwnField>>);
@@ -93,8 +95,9 @@ impl OwnFields {
             values.extend(field.rule().read(check, &at, value).map(|value| (key.clone(), value)));
         }
 
-        if values != *stored && json!(values).to_string().len() > VALUES_BYTES_MAX {
-            check.wrong(at, "TOO_LONG", format_args!("must have at most {VALUES_BYTES_MAX} bytes"));
+        let bytes_max = if on == FieldOwner::Product { PRODUCT_VALUES_BYTES_MAX } else { VALUES_BYTES_MAX };
+        if values != *stored && json!(values).to_string().len() > bytes_max {
+            check.wrong(at, "TOO_LONG", format_args!("must have at most {bytes_max} bytes"));
         }
         values
     }
