@@ -52,6 +52,14 @@ pub struct Translation {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(skip_deserializing)]
     pub warnings_digest: Option<String>,
+    /// The title of a product in search results. A request without this field keeps it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = form::name)]
+    pub seo_title: Option<String>,
+    /// The text of a product in search results. A request without this field keeps it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = form::example("Grüner Tee aus Hangzhou."))]
+    pub seo_description: Option<String>,
 }
 
 /// The name of an option or one of its values.
@@ -116,6 +124,8 @@ impl Translation {
             product.seo_description = None;
             product.description_format = DescriptionFormat::Markdown;
         }
+        product.seo_title = self.seo_title.clone().or(product.seo_title.take());
+        product.seo_description = self.seo_description.clone().or(product.seo_description.take());
         if let (Some(own), Some(translated)) = (&mut product.safety_warnings, &self.safety_warnings) {
             let is_current = self.warnings_digest == Some(Self::digest_of(own));
             *own = if is_current { translated.clone() } else { format!("{translated}\n{own}") };
@@ -154,7 +164,12 @@ impl DocumentBody for Translation {
         read_permission: Permission::CatalogRead,
         audit_topic: AuditTopic::Catalog,
         level: AUDIT_LEVEL,
-        additions: &[("safety_warnings", TERMS_LEVEL), ("warnings_digest", TERMS_LEVEL)],
+        additions: &[
+            ("safety_warnings", TERMS_LEVEL),
+            ("warnings_digest", TERMS_LEVEL),
+            ("seo_title", TERMS_LEVEL),
+            ("seo_description", TERMS_LEVEL),
+        ],
         personal_data: None,
     };
     type Action = NoAction;

@@ -14,6 +14,14 @@ import { translationBadge } from '../../components/translations.js';
 
 /** @typedef {{ option: string, value?: string | null }} Word the name of an option, or one of its values */
 
+/** The plain texts that only some products have, with their labels and lines. */
+const furtherTexts = () =>
+  /** @type {const} */ ([
+    ['safety_warnings', t('Safety warnings'), 3],
+    ['seo_title', t('Title in search results'), undefined],
+    ['seo_description', t('Text in search results'), 2],
+  ]);
+
 /** Returns the name of a word's field. @param {Word} word */
 const nameOf = ({ option, value }) => encodeURIComponent(JSON.stringify([option, value ?? null]));
 
@@ -50,12 +58,13 @@ function Editor({ path, language, stored }) {
   /** @type {import('../../types').OriginalTexts} */
   const original = stored.original;
   const words = original.options.flatMap(({ name, values }) => [null, ...values].map(value => ({ option: name, value })));
+  const further = furtherTexts().filter(([name]) => original[name] || stored[name]);
   const loaded = {
     version: stored.version,
     digest: original.digest,
     name: stored.name ?? '',
     description: stored.description ?? '',
-    safety_warnings: stored.safety_warnings ?? '',
+    ...Object.fromEntries(further.map(([name]) => [name, stored[name] ?? ''])),
     ...Object.fromEntries(words.map(word => [nameOf(word), ''])),
     ...Object.fromEntries((stored.options ?? []).map((/** @type {any} */ word) => [nameOf(word), word.text])),
   };
@@ -71,11 +80,10 @@ function Editor({ path, language, stored }) {
     send: (changes, version) => {
       const all = { ...loaded, ...changes };
       const [name, description, options] = [all.name || null, all.description || null, optionsIn(all)];
-      const safety_warnings = all.safety_warnings || null;
-      if (!name && !description && !safety_warnings && !options.length && version)
+      const texts = Object.fromEntries(further.map(([key]) => [key, all[key] || null]));
+      if (!name && !description && !Object.values(texts).some(Boolean) && !options.length && version)
         return send('DELETE', path, undefined, { version });
-      const body = { name, description, options, original_digest: editor.values.digest };
-      return send('PUT', path, original.safety_warnings ? { ...body, safety_warnings } : body, { version });
+      return send('PUT', path, { name, description, options, ...texts, original_digest: editor.values.digest }, { version });
     },
   });
   const { field } = editor;
@@ -126,14 +134,14 @@ function Editor({ path, language, stored }) {
             <//>
             <${MarkdownField} lang=${language} lines=${10} ...${field('description', t('Description'))} />
           </div>
-          ${original.safety_warnings && html`
-            <div class="grid-2" data-wide>
+          ${further.map(([name, label, lines]) => html`
+            <div class="grid-2" data-wide key=${name}>
               <${Original}>
-                <p class="pre">${original.safety_warnings}</p>
+                <p class="pre">${original[name] || '–'}</p>
               <//>
-              <${Text} lang=${language} lines=${3} ...${field('safety_warnings', t('Safety warnings'))} />
+              <${Text} lang=${language} lines=${lines} ...${field(name, label)} />
             </div>
-          `}
+          `)}
         </div>
       <//>
       ${words.length > 0 && html`

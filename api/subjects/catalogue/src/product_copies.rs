@@ -35,7 +35,8 @@ use crate::{product_view::ProductView, products::PATH};
 /// The highest number that is appended to a code.
 const COPIES_MAX: usize = 1_000;
 /// The fields that a copy does not inherit as they are.
-const NOT_COPIED: [&str; 6] = ["slug", "status", "external_id", "variants", "paused_variants", "matched_category_ids"];
+const NOT_COPIED: [&str; 7] =
+    ["slug", "status", "external_id", "variants", "paused_variants", "matched_category_ids", "next_matches"];
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -72,7 +73,12 @@ async fn duplicate(mut call: Call) -> ApiResult<Reply> {
         for language in call.api.storable_languages() {
             let Some(one) = rows.translation(id.uid(), language)? else { continue };
             // Buyers would otherwise see the original's title in this language.
-            fields.translations.push(Translation { name: one.name.filter(|_| keeps_title), ..one });
+            fields.translations.push(Translation {
+                name: one.name.filter(|_| keeps_title),
+                seo_title: None,
+                seo_description: None,
+                ..one
+            });
         }
         drop(rows);
         let operation =

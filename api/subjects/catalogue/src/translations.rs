@@ -25,7 +25,7 @@ use agora_api_base::{
 };
 use agora_domain::{
     Command, Document, Uid,
-    catalogue::{Category, DescriptionFormat, Product, Translation},
+    catalogue::{Category, DescriptionFormat, Product, SEO_DESCRIPTION_CHARS_MAX, Translation},
     check::Check,
     command::NAME_CHARS_MAX,
     document::{BODY_BYTES_MAX, DocumentBody, DocumentId, DocumentOperation, ListKey},
@@ -111,9 +111,14 @@ struct TranslationState {
 pub fn checked(mut translation: Translation, check: &mut Check) -> Translation {
     let description = translation.description.take().filter(|text| !text.trim().is_empty());
     translation.description = description.and_then(|text| check.read("/description", Markdown::<BODY_BYTES_MAX>(text)));
-    let warnings = translation.safety_warnings.take().filter(|text| !text.trim().is_empty());
-    translation.safety_warnings =
-        warnings.and_then(|text| check.long_text(format_args!("/safety_warnings"), text, BODY_BYTES_MAX));
+    for (at, field, chars_max) in [
+        ("/safety_warnings", &mut translation.safety_warnings, BODY_BYTES_MAX),
+        ("/seo_title", &mut translation.seo_title, NAME_CHARS_MAX),
+        ("/seo_description", &mut translation.seo_description, SEO_DESCRIPTION_CHARS_MAX),
+    ] {
+        let text = field.take().filter(|text| !text.trim().is_empty());
+        *field = text.and_then(|text| check.long_text(format_args!("{at}"), text, chars_max));
+    }
     if let Some(name) = &translation.name {
         check.label(format_args!("/name"), name, NAME_CHARS_MAX);
     }
@@ -143,6 +148,12 @@ struct OriginalTexts {
     /// Absent for a category, and for a product without any.
     #[serde(skip_serializing_if = "Option::is_none")]
     safety_warnings: Option<String>,
+    /// The title in search results, if the product has its own.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    seo_title: Option<String>,
+    /// The text in search results, if the product has its own.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    seo_description: Option<String>,
     /// Changes with these texts.
     digest: String,
 }
@@ -158,7 +169,7 @@ struct OriginalOption {
 impl OriginalTexts {
     /// Takes a product or a category.
     fn of(document: &Document) -> ApiResult<Self> {
-        let mut safety_warnings = None;
+        let mut further: [Option<String>; 3] = Default::default();
         let (name, description, description_format, options) = if document.kind == Product::KIND.number {
             let product: Product = document.read()?;
             let options = product.options.iter().enumerate().map(|(at, name)| {
@@ -168,7 +179,7 @@ impl OriginalTexts {
                 OriginalOption { name: name.clone(), values }
             });
             let options: Vec<_> = options.collect();
-            safety_warnings = product.safety_warnings;
+            further = [product.safety_warnings, product.seo_title, product.seo_description];
             (product.title, product.description, product.description_format, options)
         } else {
             let category: Category = document.read()?;
@@ -177,9 +188,11 @@ impl OriginalTexts {
         // Another order of options or variants needs no new translation.
         let words: BTreeSet<(&String, BTreeSet<&String>)> =
             options.iter().map(|option| (&option.name, option.values.iter().collect())).collect();
-        let texts = json!([name, description, words]).to_string() + safety_warnings.as_deref().unwrap_or_default();
+        let mut texts = json!([name, description, words]).to_string();
+        texts.extend(further.iter().flatten().map(String::as_str));
         let digest = Uid::hash_of(texts.as_bytes()).to_string();
-        Ok(Self { name, description, description_format, options, safety_warnings, digest })
+        let [safety_warnings, seo_title, seo_description] = further;
+        Ok(Self { name, description, description_format, options, safety_warnings, seo_title, seo_description, digest })
     }
 
     /// Values such as `XL` often need no translation, so they do not count.
@@ -301,6 +314,13 @@ async fn put(mut call: Call) -> ApiResult<Reply> {
             let texts = OriginalTexts::of(&original)?;
             let stored = reader.rows.translation(place.object, place.language)?.unwrap_or_default();
             let is_current = *translation.original_digest.get_or_insert_with(|| texts.digest.clone()) == texts.digest;
+
+            if write.given.get("seo_title").is_none() {
+                translation.seo_title = stored.seo_title;
+            }
+            if write.given.get("seo_description").is_none() {
+                translation.seo_description = stored.seo_description;
+            }
 
             translation.warnings_digest = stored.warnings_digest;
             if write.given.get("safety_warnings").is_none() {
