@@ -42,7 +42,7 @@ const reasonOf = ({ reason, kind, fields }) =>
   ({
     CHANGED: fields.length
       ? t('Edited since. The later values stay.')
-      : t('Edited or restocked since, and so left as they are. Check the imported values.'),
+      : t('Edited or restocked since, and so not removed. Check the imported values.'),
     ORDERED:
       kind === 'customer'
         ? t('These customers have ordered since, and stay.')
@@ -108,7 +108,7 @@ function Effects({ of: { effects, conflicts } }) {
     <table class="table bulk-preview" data-plain>
       <thead>
         <tr>
-          <td />
+          <th>${t('Type')}</th>
           <th class="end">${t('To remove')}</th>
           <th class="end">${t('To restore')}</th>
         </tr>
@@ -166,7 +166,7 @@ function StoredConflicts({ path, count }) {
 /** @param {{ of: Conflict[], count: number }} props */
 function Conflicts({ of, count }) {
   const paths = kinds();
-  const staysOnSale = of.some(one => ['product', 'sku'].includes(one.kind) && ['CHANGED', 'IN_USE'].includes(one.reason) && !one.fields.length);
+  const hasStayingGoods = of.some(one => ['product', 'sku'].includes(one.kind) && ['CHANGED', 'IN_USE'].includes(one.reason) && !one.fields.length);
   const link = (/** @type {Conflict} */ { kind, id, name }) => {
     const path = paths[kind]?.[1];
     return path ? html`<a href=${href(`${path}/${id.replace(/^ord_/, '')}`)} target="_blank">${name || id}</a>` : name || id;
@@ -177,7 +177,7 @@ function Conflicts({ of, count }) {
         <${Icon} name="circle-alert" />
         <div class="stack bulk-failures" data-gap="s">
           <b class="strong">${t('{n} item can’t be undone completely|{n} items can’t be undone completely', { n: count })}</b>
-          ${staysOnSale && html`<p class="strong">${t('New products that are edited or in use stay on sale at the imported price.')}</p>`}
+          ${hasStayingGoods && html`<p class="strong">${t('New products that stay go off sale, unless you have changed their prices. Correct them, and publish them again.')}</p>`}
           ${[...new Set(of.map(reasonOf))].map(reason => html`
             <p key=${reason}>
               ${reason}

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { assertAccessible, dialog, open, page, signIn, visit } from './browser.mjs';
-import { api, run } from './shop.mjs';
+import { api, run, signInApi } from './shop.mjs';
 
 async function undo() {
   await dialog().getByRole('button', { name: 'Undo', exact: true }).click();
@@ -12,6 +12,7 @@ async function undo() {
 
 test('an import names what a bulk change keeps, and is undone after it', async () => {
   const rows = ['Slug,Title,SKU,Price,Currency', ...['bell', 'gong'].map(name => `${name}-${run},${name} ${run},${name}-${run},1.29,CNY`)];
+  await signInApi();
   await visit({ bypassCSP: true });
   await signIn();
   await open('/import');

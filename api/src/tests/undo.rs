@@ -89,8 +89,9 @@ async fn buy(bench: &Bench, code: &str, units: u64) -> String {
 async fn new_goods_disappear_and_the_corrected_file_gets_their_codes() {
     let bench = &Bench::start().await;
     let file = "Type,SKU,Name,Published,Categories,Regular price,Sale price,Stock\n\
-                simple,TEA,Tea,1,Food > Drinks,1.29,1.00,10\n";
+                simple,TEA,Tea,-1,Food > Drinks,1.29,1.00,10\n";
     let job = import(bench, "?currency=CNY", file).await;
+    edit(bench, "tea", json!({"status": "ACTIVE"})).await;
     let wrong = id(bench, "TEA");
     let preview = bench.send(post(&format!("{job}/undo/preview"), json!({}))).await.expect(200);
     let effects = preview["effects"].as_array().unwrap().iter();
@@ -119,18 +120,31 @@ async fn new_goods_disappear_and_the_corrected_file_gets_their_codes() {
 #[tokio::test(flavor = "multi_thread")]
 async fn new_goods_that_were_ordered_edited_or_named_stay() {
     let bench = &Bench::start().await;
-    let job = import_goods(bench, &["tea-S", "tea-L", "cup-S", "pot-S", "jar-S", "fan-S"], "1.29").await;
+    let job =
+        import_goods(bench, &["tea-S", "tea-L", "cup-S", "pot-S", "jar-S", "fan-S", "mug-S", "mug-L"], "1.29").await;
     let order = format!("orders/{}", buy(bench, "tea-S", 2).await);
     let placed = read(bench, &order).await;
     edit(bench, "cup", json!({"description": "Thin"})).await;
+    let corrected = patch(
+        &format!("/api/v2/skus/{}", id(bench, "mug-S")),
+        sku(bench, "mug-S").version,
+        json!({"price": money(1_290)}),
+    );
+    bench.write(corrected).await.expect(200);
     edit(bench, "fan", json!({"status": "DRAFT"})).await;
     bench.receive(&[(&id(bench, "pot-S"), 5)]).await;
     edit(bench, "jar", json!({"variants": [{"sku_id": id(bench, "jar-S"), "sale": {"price": money(100)}}]})).await;
 
-    let expected = json!({"tea": "ORDERED", "cup": "CHANGED", "pot": "CHANGED", "jar": "IN_USE", "Kitchen": "IN_USE"});
+    let expected = json!({
+        "tea": "ORDERED", "cup": "CHANGED", "pot": "CHANGED", "mug": "CHANGED", "jar": "IN_USE", "Kitchen": "IN_USE",
+    });
     assert_eq!(bench.undo(&job).await, expected);
     assert_eq!(read(bench, &order).await, placed);
     assert_eq!(read(bench, "products/tea").await["status"], "ARCHIVED");
+    assert_eq!(
+        ["cup-S", "pot-S", "jar-S", "mug-L", "mug-S"].map(|code| sku(bench, code).terms.sellable),
+        [false, false, false, false, true]
+    );
     assert_eq!(["tea-S", "pot-S"].map(|code| sku(bench, code).on_hand_units), [10, 15]);
     bench.send(get("/api/v2/products/fan")).await.expect(404);
 

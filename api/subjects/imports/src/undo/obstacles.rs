@@ -94,7 +94,7 @@ impl<'a> UndoObstacles<'a> {
         Ok(false)
     }
 
-    /// Whether a new object differs from what the job has left. Taking it off sale is no edit.
+    /// Whether a new object differs from what the job has left. Another status is no edit.
     pub fn is_edited(&self, key: ObjectKey) -> ApiResult<bool> {
         let (kind, id) = key;
         let Some(object) = self.footprint.objects.get(&key) else { return Ok(false) };
@@ -113,7 +113,7 @@ impl<'a> UndoObstacles<'a> {
         }
 
         let [_, created] = contents_around(self.view, id, *creation)?;
-        if kind == Product::KIND.number && content["status"] != "ACTIVE" {
+        if kind == Product::KIND.number {
             content["status"].clone_from(&created["status"]);
         }
         Ok(content != created)

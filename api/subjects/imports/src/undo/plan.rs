@@ -11,7 +11,7 @@ use agora_api_base::{
 use agora_domain::{
     AccountId, Command, Document, Money, Sku, SkuId, Uid,
     buyers::{Customer, CustomerAction},
-    catalogue::{PriceList, Product, ProductAction, ProductStatus, Translation, VariantSale},
+    catalogue::{PriceList, Product, ProductAction, Translation, VariantSale},
     document::{DocumentBody, DocumentOperation, DocumentRequest, DocumentRules},
     fulfilment::{Shipment, ShipmentRequest},
     id::PrefixedId,
@@ -143,13 +143,40 @@ impl<'a> UndoPlanner<'a> {
                 ]));
             }
             None => step.write(document, DocumentOperation::Remove),
-            Some(ConflictReason::Ordered) if !object.is_reverted && is_active_product(document)? => {
+            Some(_) if !object.is_reverted && self.must_be_archived(document)? => {
                 let archive = ProductAction::Archive { paused_variants: Vec::new() };
                 step.write(document, DocumentOperation::Perform(json_text(&archive)));
             }
             Some(_) => {}
         }
         Ok(())
+    }
+
+    /// Whether nothing of a product would be left for sale without the variants that have the job's prices.
+    fn must_be_archived(&self, document: &Document) -> ApiResult<bool> {
+        if document.kind != Product::KIND.number {
+            return Ok(false);
+        }
+
+        let mut has_imported_price = false;
+        for variant in document.read::<Product>()?.variants {
+            if self.sells_at_imported_price(variant.sku_id)? {
+                has_imported_price = true;
+            } else if self.view.sku(variant.sku_id)?.is_some_and(|sku| sku.terms.sellable) {
+                return Ok(false);
+            }
+        }
+        Ok(has_imported_price)
+    }
+
+    /// Whether a new SKU is still for sale at the job's price, which may be the reason for the undo.
+    fn sells_at_imported_price(&self, id: SkuId) -> ApiResult<bool> {
+        let object = self.footprint.objects.get(&(SKU, id.0)).filter(|object| object.is_created);
+        let Some(last) = object.and_then(|object| object.writes.last()) else { return Ok(false) };
+        let Some(sku) = self.view.sku(id)?.filter(|sku| sku.terms.sellable) else { return Ok(false) };
+
+        let [_, left] = self.view.states_around(id.0, *last)?;
+        Ok(matches!(left, EarlierState::Terms(left) if left.price == sku.terms.price))
     }
 
     fn restore(&self, document: &Document, object: &TouchedObject, step: &mut UndoStep) -> ApiResult<()> {
@@ -205,6 +232,20 @@ impl<'a> UndoPlanner<'a> {
         } else if !object.is_reverted && list != document.read::<PriceList>()? {
             step.write(document, DocumentOperation::Put(json_text(&list)));
         }
+
+        let displaced = price_lists::displaced(self.view, document.id, &object.writes, &list)?;
+        let is_open = |list: &PriceList| list.ends_at.is_none_or(|end| end.ms() > self.now_ms);
+        let Some(mut displaced) = displaced.filter(is_open) else { return Ok(()) };
+        price_lists::keep_later_sales(&mut displaced, &|price| has_later_sale(price.sku_id), &mut step.kept);
+        if !displaced.prices.is_empty() {
+            let operation = DocumentOperation::Create(json_text(&displaced));
+            step.commands.push(Command::Document(DocumentRequest {
+                kind: document.kind,
+                id: None,
+                if_version: None,
+                operation,
+            }));
+        }
         Ok(())
     }
 
@@ -254,8 +295,7 @@ impl<'a> UndoPlanner<'a> {
             if let Some(reason) = self.obstacles.of(id)? {
                 // A new product reports the conflict for all its SKUs.
                 step.reason = (self.obstacles.owner_of(id)? == id).then_some(reason);
-                let goes_off_sale =
-                    step.reason == Some(ConflictReason::Ordered) && sku.terms.sellable && !object.is_reverted;
+                let goes_off_sale = !object.is_reverted && self.sells_at_imported_price(sku.id)?;
                 step.change_terms(&sku, None, goes_off_sale.then_some(false), false);
                 return Ok(step);
             }
@@ -321,8 +361,4 @@ fn request(document: &Document, operation: DocumentOperation) -> DocumentRequest
 
 fn sku_in(content: &Value) -> Option<SkuId> {
     SkuId::parse_prefixed(content["sku_id"].as_str()?).ok()
-}
-
-fn is_active_product(document: &Document) -> ApiResult<bool> {
-    Ok(document.kind == Product::KIND.number && document.read::<Product>()?.status == ProductStatus::Active)
 }
