@@ -131,7 +131,7 @@ const causes = () => ({
   UNKNOWN_SKU: t('There is no such SKU.'),
   UNKNOWN_TAX_CLASS: t('The shop has no tax class of this name. Add it before you sell the product.'),
   UNKNOWN_WORD: t('This word is not known.'),
-  VALUES_KEPT: t('Existing SKUs keep their values. To set them, import a table of changes.'),
+  VALUES_KEPT: t('Existing SKUs, categories and translations keep their values. To set stock and prices, import a table of changes.'),
   WALLET_NOT_CREDITED: t(
     'An import credits no money. This is the sum of the wallets in the file. Credit what is missing with “Change wallet” on each customer’s page.',
   ),

@@ -376,7 +376,6 @@ impl Assignment {
             && parcels.allows(TableMode::Tracking)
             && !orders.has(ColumnField::Title)
             && !orders.has(ColumnField::Sku);
-        orders.is_mode_open |= answers.map.is_none() && fits_both && !orders.has(ColumnField::Quantity);
         // Orders that lack a column must not become products, stock or customers.
         let is_about_orders = orders.find(ColumnField::OrderNo).is_some_and(|at| {
             let signs = [

@@ -156,6 +156,8 @@ pub struct ImportedCategory {
     pub path: String,
     pub description: String,
     pub condition: Option<String>,
+    /// The code and the former id of each SKU that the condition names.
+    pub condition_skus: Vec<(String, String)>,
     /// The slugs of the products that its page shows first.
     pub product_order: Vec<String>,
     /// The address and the description of its picture.

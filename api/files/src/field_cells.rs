@@ -12,9 +12,13 @@ use crate::{
     catalogue::{Catalogue, yes_or_no},
     escape::join_list,
     problem::{ProblemCode, Problems},
+    request::picture_hash,
     shelf::{Shelf, split_list},
     table::{CellPlace, Cells, ColumnIndex, Columns},
 };
+
+/// Maximum size of a cell that is stored before the longer ones, in bytes.
+const SHORT_BYTES_MAX: usize = 1_000;
 
 #[derive(Default)]
 pub struct OwnFieldColumns(Vec<(String, ColumnIndex)>);
@@ -46,8 +50,13 @@ pub fn field_cell(value: Option<&FieldValue>) -> String {
     }
 }
 
-pub fn field_cells(values: &FieldValues) -> BTreeMap<String, String> {
-    values.iter().map(|(key, value)| (key.clone(), field_cell(Some(value)))).collect()
+/// A picture is written as its address in the shop at `origin`.
+pub fn field_cells(all: &OwnFields, on: FieldOwner, values: &FieldValues, origin: &str) -> BTreeMap<String, String> {
+    let cell = |key: &str, value: &FieldValue| {
+        let is_picture = all.find(on, key).is_some_and(|field| field.kind == FieldType::Picture);
+        if is_picture { format!("{origin}/media/{value}") } else { field_cell(Some(value)) }
+    };
+    values.iter().map(|(key, value)| (key.clone(), cell(key, value))).collect()
 }
 
 /// Returns the valid values in the cells of a row. [`Catalogue::check_own_fields`] reports the others.
@@ -69,11 +78,17 @@ fn read_cells(
         _ => None,
     };
 
+    // A long text must not take the room of many short ones.
+    let mut cells = Vec::from_iter(cells);
+    cells.sort_by_key(|(_, text)| text.len() > SHORT_BYTES_MAX);
+
     let mut given = GivenValues::default();
     let mut values = FieldValues::new();
-    for (key, text) in cells.iter().filter(|(key, _)| neighbour.is_none_or(|other| all.find(other, key).is_none())) {
+    for (key, text) in cells.into_iter().filter(|(key, _)| neighbour.is_none_or(|other| all.find(other, key).is_none()))
+    {
         let typed = match all.find(on, key).map(|field| field.kind) {
             Some(FieldType::Integer) => text.parse::<i64>().ok().map(Value::from),
+            Some(FieldType::Picture) => picture_hash(text).map(Value::from),
             Some(FieldType::Boolean) => yes_or_no(text).map(Value::from),
             Some(FieldType::Choices) => Some(Value::from(split_list(text))),
             _ => None,

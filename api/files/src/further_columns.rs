@@ -5,14 +5,14 @@
 use std::collections::{BTreeMap, HashMap};
 
 use agora_domain::{
-    Money,
+    Currency, Money,
     catalogue::{CompareAtKind, ContentMeasure, SEO_DESCRIPTION_CHARS_MAX},
     command::NAME_CHARS_MAX,
     fields::{FIELDS_MAX, FieldAccess, FieldOwner, OwnField},
 };
 
 use crate::{
-    amount::{DecimalMark, parse_decimal, separate_currency},
+    amount::{AmountError, DecimalMark, parse_decimal, separate_currency},
     assignment::PlainTable,
     catalogue::{ImportedProduct, ImportedVariant, PriceTag},
     contacts::{FieldColumns, FieldRow},
@@ -22,7 +22,7 @@ use crate::{
     further_names::is_recommended_price,
     needed_fields::text_field,
     problem::ProblemCode,
-    shelf::{PROPERTY_CHARS_MAX, Shelf, one_line, split_list},
+    shelf::{AmountUnit, PROPERTY_CHARS_MAX, Shelf, one_line, split_list},
     table::{Cells, ColumnIndex, Columns},
 };
 
@@ -193,7 +193,8 @@ fn read_variant(variant: &mut ImportedVariant, row: &mut FieldRow<'_>) {
     let [cost, compare_at] = [Field::Cost, Field::CompareAt].map(|field| {
         let at = row.fields.find(field)?;
         let currency = currency_in(row.cells.columns.key(at)).unwrap_or(price.currency);
-        row.shelf.optional_price_in(&row.cells, Some(at), currency)
+        let rounded = rounded_cost(row, currency).filter(|_| field == Field::Cost);
+        rounded.or_else(|| row.shelf.optional_price_in(&row.cells, Some(at), currency))
     });
 
     // Other programs write 0 for a cost that they do not know.
@@ -212,6 +213,17 @@ fn read_variant(variant: &mut ImportedVariant, row: &mut FieldRow<'_>) {
     if variant.content.is_some() {
         variant.content_base = measure(row, Field::ContentBase).or(variant.content_base.take());
     }
+}
+
+/// Returns a cost that has more decimals than its currency, as the average of several purchases does.
+fn rounded_cost(row: &FieldRow<'_>, currency: Currency) -> Option<PriceTag> {
+    let written = separate_currency(row.raw(Field::Cost));
+    let currency = written.currency.unwrap_or(currency);
+    let exponent = if row.shelf.terms.unit == AmountUnit::Major { currency.exponent() } else { 0 };
+    let [exact, fine] = [0, 4].map(|more| parse_decimal(written.number, row.shelf.terms.mark, exponent + more));
+
+    let minor = (fine.ok()? + 5_000) / 10_000;
+    (exact == Err(AmountError::TooPrecise) && minor > 0).then(|| PriceTag(Money::new(minor, currency)))
 }
 
 fn measure(row: &mut FieldRow<'_>, field: Field) -> Option<String> {

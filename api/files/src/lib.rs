@@ -92,7 +92,7 @@ pub use records::{
 };
 pub use redirects::{RedirectFileError, RedirectRow, RedirectTable, read_redirects};
 pub use report::{FileReport, OrderTotals, RecordOutcome};
-pub use request::{ProductRequest, request_key};
+pub use request::{ProductRequest, pictures_in_cells, request_key};
 pub use row_issue::RowIssue;
 pub use shelf::{AmountUnit, BadAmountUnit, CODE_OPTION};
 pub use source::{PickedRows, ReadFile, any_row, pick_rows, read};

@@ -2,7 +2,7 @@
 
 use agora_domain::{
     command::NAME_CHARS_MAX,
-    fields::{DEFINITIONS_MAX, FIELD_CHARS_MAX, FieldAccess, FieldOwner, FieldType, OwnField},
+    fields::{DEFINITIONS_MAX, FIELD_CHARS_MAX, FieldAccess, FieldOwner, FieldType, LONG_FIELD_CHARS_MAX, OwnField},
 };
 use xxhash_rust::xxh3::xxh3_64;
 
@@ -39,7 +39,7 @@ fn labelled(on: FieldOwner, label: &str, identity: &str, access: FieldAccess) ->
 
 /// Returns a field that holds any text of the column with this name.
 pub fn text_field(on: FieldOwner, label: &str, column: &str, access: FieldAccess) -> OwnField {
-    OwnField { max: Some(FIELD_CHARS_MAX), multiline: true, ..labelled(on, label, column, access) }
+    OwnField { max: Some(LONG_FIELD_CHARS_MAX), multiline: true, ..labelled(on, label, column, access) }
 }
 
 impl Shelf {
@@ -56,7 +56,7 @@ impl Shelf {
     pub(crate) fn move_long_attributes(&mut self, product: &mut ImportedProduct) {
         product.attributes.retain(|name, value| {
             let chars = value.chars().count();
-            if chars <= PROPERTY_CHARS_MAX || chars as i64 > FIELD_CHARS_MAX {
+            if chars <= PROPERTY_CHARS_MAX || chars as i64 > LONG_FIELD_CHARS_MAX {
                 return true;
             }
 

@@ -17,6 +17,7 @@ use crate::{
     catalogue::{Catalogue, CompactProduct, ImportedPrice, ImportedProduct, ImportedStock, PriceTag},
     fields::ColumnField,
     formats::ImportKind,
+    markets::market_key,
     price_lists::ImportedPriceList,
     problem::ProblemCode,
     question::{ImportAnswers, Question, QuestionId, about_mode},
@@ -293,7 +294,7 @@ impl ReadFile {
                 variants: catalogue.variants().count(),
                 images: catalogue
                     .products()
-                    .map(|product| product.pictures.len() + product.described_pictures().len())
+                    .map(|product| product.pictures.len() + product.further_pictures().len())
                     .chain(catalogue.reviews.iter().map(|review| review.pictures.len()))
                     .sum(),
                 stock: catalogue.stock.len(),
@@ -334,15 +335,36 @@ impl ReadFile {
         }
     }
 
-    /// Answers the questions with this id with their proposals.
+    /// Closes the questions that only a preview asks, because release 0.8 has imported such files without them.
+    /// Each leaves a warning.
+    pub fn accept_optional_questions(&mut self) {
+        if self.kind.mode().is_about_goods() {
+            for id in [QuestionId::Markets, QuestionId::CompareAt, QuestionId::Dates] {
+                self.accept(id);
+            }
+        }
+    }
+
+    /// Answers the questions with this id with their proposals. The currency of a market is never guessed.
     pub fn accept(&mut self, id: QuestionId) {
         let row = self.header_row.unwrap_or(1);
         for question in self.questions.iter_mut().filter(|question| question.id == id && question.is_open) {
             question.is_open = false;
             if id == QuestionId::Markets {
-                let place = CellPlace { row, line: row, column: "Price", value: &question.answer };
-                let message = "no currency was chosen for this market: its prices get that of the import";
-                self.problems.keep(&place, ProblemCode::MissingCurrency, message);
+                let market = question.answer.split('=').next().unwrap_or_default();
+                self.catalogue
+                    .prices
+                    .retain(|price| price.list.as_deref().is_none_or(|name| market_key(name) != market));
+
+                let place = CellPlace { row, line: row, column: "Price", value: market };
+                let message =
+                    "no currency was chosen for this market: its prices are left out. Import the file again with one";
+                self.problems.change(&place, ProblemCode::MissingCurrency, message);
+            } else if id == QuestionId::CompareAt {
+                let place = CellPlace { row, line: row, column: "Compare-at price", value: "" };
+                let message =
+                    "these prices are hidden from buyers, because they are neither prior nor recommended ones";
+                self.problems.keep(&place, ProblemCode::ColumnSkipped, message);
             }
         }
     }

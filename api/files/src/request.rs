@@ -1,5 +1,7 @@
 //! The requests to the API that import a product.
 
+use std::collections::BTreeMap;
+
 use agora_domain::{
     catalogue::slug_of,
     markdown::{move_pictures, picture_at},
@@ -29,9 +31,19 @@ pub fn request_key(subject: &str, body: &Value) -> String {
     format!("import-{:032x}", xxh3_128(format!("{subject}\n{body}").as_bytes()))
 }
 
+/// Returns the hash in the address of a picture. It is the same in every shop.
+pub fn picture_hash(cell: &str) -> Option<&str> {
+    picture_at(&cell[cell.rfind("/media/")?..]).map(|(hash, _)| hash)
+}
+
+/// Returns the cells that are addresses of pictures in a shop.
+pub fn pictures_in_cells(cells: &BTreeMap<String, String>) -> Vec<&String> {
+    cells.values().filter(|cell| cell.starts_with("http") && picture_hash(cell).is_some()).collect()
+}
+
 impl ImportedProduct {
-    /// Returns the addresses of the pictures in the description that have to be downloaded, each once.
-    pub fn described_pictures(&self) -> Vec<String> {
+    /// Returns the addresses of the pictures in the description and in own fields that have to be downloaded.
+    pub fn further_pictures(&self) -> Vec<String> {
         let mut addresses: Vec<String> = Vec::new();
         self.markdown_with(|address| {
             if !addresses.iter().any(|known| known == address) {
@@ -39,6 +51,9 @@ impl ImportedProduct {
             }
             None
         });
+
+        let cells = self.variants.iter().map(|variant| &variant.field_cells).chain([&self.field_cells]);
+        addresses.extend(cells.flat_map(pictures_in_cells).cloned());
         addresses
     }
 

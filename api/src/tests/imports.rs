@@ -261,7 +261,7 @@ async fn the_shop_remembers_the_assignment_of_a_header() {
     let bench = Bench::start().await;
     let file = |row: &str| format!("Nazwa,Indeks,Cena\n{row}\n");
     bench.write(start("?currency=CNY", file("Kubek,K-1,9.90"))).await.problem(400, "VALIDATION_FAILED");
-    bench.send(preview("?map=Cena%3Dcost", file("Kubek,K-1,9.90"))).await.problem(400, "VALIDATION_FAILED");
+    bench.send(preview("?map=Cena%3Dworth", file("Kubek,K-1,9.90"))).await.problem(400, "VALIDATION_FAILED");
     let query = "?currency=CNY&map=Nazwa%3Dtitle,Indeks%3Dsku,Cena%3Dprice";
     assert_eq!(counts(&bench.import(query, file("Kubek,K-1,9.90")).await), [1, 0, 0, 0]);
     let table = &bench.send(preview("", file("Dzban,D-1,19.90"))).await.expect(200)["table"];

@@ -42,7 +42,11 @@ async fn import_redirects(bench: &Bench, file: impl Into<Vec<u8>>) -> Value {
 async fn fill(bench: &Bench, hashes: &[String]) {
     let north = add_north(bench).await;
     let top = create(bench, "categories", json!({"name": "Tea, > 5 years", "status": "HIDDEN"})).await;
-    let green = create(bench, "categories", json!({"name": "绿茶", "parent_id": top["id"]})).await;
+    for (on, key) in [("variant", "swatch"), ("category", "banner")] {
+        create(bench, "fields", json!({"on": on, "key": key, "type": "picture", "label": key})).await;
+    }
+    let green = json!({"name": "绿茶", "parent_id": top["id"], "fields": {"banner": hashes[2]}});
+    let green = create(bench, "categories", green).await;
     let schedule = json!([{"at": "2090-11-10T16:00:00Z", "status": "ACTIVE"}]);
     create(bench, "categories", json!({"name": "Empty", "status": "HIDDEN", "schedule": schedule})).await;
     let tea = json!({
@@ -60,7 +64,8 @@ async fn fill(bench: &Bench, hashes: &[String]) {
         ],
     });
     let tea = create(bench, "products", tea).await["variants"][0]["sku_id"].take();
-    let set = json!({"title": "Set", "status": "ACTIVE", "variants": [{"code": "SET", "price": money(900)}]});
+    let set = json!({"code": "SET", "price": money(900), "fields": {"swatch": hashes[3]}});
+    let set = json!({"title": "Set", "status": "ACTIVE", "variants": [set]});
     let set = create(bench, "products", set).await["variants"][0]["sku_id"].take();
     let song = json!({"code": "SONG", "price": {"amount": 500, "currency": "JPY"}, "counts_stock": false, "needs_shipping": false});
     create(bench, "products", json!({"title": "Song", "variants": [song]})).await;
@@ -155,7 +160,7 @@ async fn contents(bench: &Bench) -> Value {
 async fn a_shop_that_imports_the_exports_equals_the_one_that_wrote_them() {
     let old = Bench::start().await;
     let (mut hashes, mut pictures) = (Vec::new(), HashMap::new());
-    for width in [30, 40] {
+    for width in [30, 40, 50, 60] {
         let picture = encoded(two_colours(width, 20), ImageFormat::Png);
         let upload = ask(Method::POST, "/api/v2/files?name=a.png").bytes(picture.clone());
         let hash = text(&old.write(upload).await.expect(201)["hash"]);
@@ -185,11 +190,14 @@ async fn a_shop_that_imports_the_exports_equals_the_one_that_wrote_them() {
                 let import = new.import("?pictures=true", export(what).await).await;
                 let problems = new.problems(&import).await;
                 assert_eq!(import["status"], "COMPLETED", "{format}: {import}");
-                assert!(problems.iter().all(|one| one["code"] == "UNKNOWN_TAX_CLASS"), "{format}: {problems:?}");
+                let is_about_settings =
+                    |one: &Value| one["code"] == "UNKNOWN_TAX_CLASS" || one["code"] == "SETTING_ADDED";
+                assert!(problems.iter().all(is_about_settings), "{format}: {problems:?}");
             }
             let redirects = import_redirects(&new, export("redirects").await).await;
             assert_eq!((&redirects["problems"], &redirects["missing_pages"]), (&json!([]), &json!([])), "{format}");
             assert_eq!(contents(&new).await, expected, "{format}");
+            assert_eq!(read(&new, "files").await["data"].as_array().unwrap().len(), hashes.len(), "{format}");
         }
     }
 }

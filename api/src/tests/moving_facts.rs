@@ -69,7 +69,7 @@ async fn products_that_share_a_sku_arrive_and_get_their_own_stock() {
 async fn costs_texts_metafields_and_inputs_arrive_and_move_on() {
     let old = &Bench::start().await;
     let new = &Bench::start().await;
-    let care = "Rinse.".repeat(50);
+    let care = "用清水冲洗。".repeat(2_000);
     let head = "Handle,Title,Status,Variant SKU,Variant Price,Cost per item,SEO Title,SEO Description,Care (product.metafields.a.care)";
     old.import(CNY, format!("{head}\ncup,Cup,active,CUP,9,3.10,Blue <cup>,Holds tea,{care}\n")).await;
     old.import(CNY, SIGN).await;
@@ -123,21 +123,29 @@ async fn a_row_that_the_shop_refuses_changes_neither_stock_nor_price() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_shop_that_is_set_up_asks_only_what_it_cannot_know() {
+async fn a_preview_asks_what_the_shop_cannot_know_and_an_import_without_the_answer_reports_it() {
     let bench = &Bench::start().await;
     bench.set_up().await;
     bench.change_consumer_rules(json!({"prior_price_days": 30})).await;
     let shopify =
         |column: &str| format!("Handle,Title,Variant SKU,Variant Price,{column}\n{0},A,{0},39,59\n", column.len());
-    for (file, answer) in [
-        (shopify("Price / Sweden"), "markets=sweden%3DSEK"),
-        (shopify("Variant Compare At Price"), "compare_at=unknown"),
-        (format!("SKU,Name,Price\n{}", "A,Cup,none\n".repeat(5)), "mode=products"),
-    ] {
-        bench.write(start("", file.as_str())).await.problem(400, "VALIDATION_FAILED");
-        assert_eq!(bench.import(&format!("?{answer}"), file).await["status"], "COMPLETED");
-    }
+    bench.import("?markets=sweden%3DSEK", shopify("Price / Sweden")).await;
     assert_eq!(read(bench, "price-lists").await["data"][0]["currency"], "SEK");
+
+    for (file, question, code) in [
+        (shopify("Price / Japan"), "markets", "MISSING_CURRENCY"),
+        (shopify("Variant Compare At Price"), "compare_at", "COLUMN_SKIPPED"),
+        (format!("SKU,Name,Price\n{}", "A,Cup,none\n".repeat(5)), "mode", "INVALID_AMOUNT"),
+        ("SKU,Name,Price,Sale price,Sale from\nM,Mug,9,8,04/03/2090\n".to_owned(), "dates", "INVALID_DATE"),
+    ] {
+        let shown = bench.send(preview("", file.as_str())).await.expect(200);
+        let open = shown["questions"].as_array().unwrap().iter().filter(|one| one["is_open"] == true);
+        assert_eq!(Vec::from_iter(open.map(|one| text(&one["id"]))), [question]);
+
+        let reported = codes(bench, &bench.import("", file).await).await;
+        assert!(reported.iter().any(|one| one == code), "{question}: {reported:?}");
+    }
+    assert_eq!(read(bench, "price-lists").await["data"].as_array().unwrap().len(), 1);
 }
 
 /// pentacent/keila#253
@@ -192,14 +200,18 @@ async fn translations_and_the_rules_of_categories_move_with_the_products() {
         let path = format!("/api/v2/translations/{}/de", text(id));
         old.write(ask(Method::PUT, &path).json(&json!({"name": "Eisen"})).header("if-match", "*")).await.expect(200);
     }
-    let outside = |category: &Value| format!("'{}' not in line.product.category_ids", text(&category["id"]));
+    let outside = async |bench: &Bench, category: &Value| {
+        let sign = sku(bench, "SIGN").await;
+        format!("'{}' not in line.product.category_ids and line.sku_id != '{sign}'", text(&category["id"]))
+    };
     let tea = old.write(post("/api/v2/categories", json!({"name": "Tea"}))).await.expect(201);
-    old.write(post("/api/v2/categories", json!({"name": "Rest", "condition": outside(&tea)}))).await.expect(201);
+    let condition = outside(old, &tea).await;
+    old.write(post("/api/v2/categories", json!({"name": "Rest", "condition": condition}))).await.expect(201);
     copy(old, new, "products?complete=1").await;
 
     let all = read(new, "categories").await;
     let named = |name: &str| all["data"].as_array().unwrap().iter().find(|one| one["name"] == name).unwrap();
-    assert_eq!(named("Rest")["condition"], outside(named("Tea")));
+    assert_eq!(named("Rest")["condition"], outside(new, named("Tea")).await);
     let moved = named("Iron, steel");
     assert_eq!([&moved["description"], &moved["condition"]], [&body["description"], &body["condition"]]);
     assert_eq!(moved["product_order"][0], read(new, "products/nail").await["id"]);
@@ -220,4 +232,48 @@ async fn a_made_code_can_be_replaced_and_the_file_still_finds_its_sku() {
     }
     assert_eq!(read(bench, "skus/by-code/floor-lamp").await["sku_code"], "L-1");
     assert_eq!(counts(&bench.import(CNY, file).await), [0, 0, 2, 0]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_existing_category_gets_a_missing_order_and_names_what_it_keeps() {
+    let old = &Bench::start().await;
+    let new = &Bench::start().await;
+    let mut ids = Vec::new();
+    for (bench, slug) in [(old, "nail"), (new, "sign")] {
+        bench.import(CNY, SIGN).await;
+        let order = vec![read(bench, &format!("products/{slug}")).await["id"].take()];
+        for name in ["nail", "sign"] {
+            let is_sorted = slug == "nail" || name == "sign";
+            let body = json!({"name": name, "product_order": if is_sorted { order.clone() } else { Vec::new() }});
+            ids.push(text(&bench.write(post("/api/v2/categories", body)).await.expect(201)["id"]));
+        }
+    }
+
+    let file = old.send(get("/api/v2/exports/products?complete=1")).await.body.to_vec();
+    assert_eq!(codes(new, &new.import(CNY, file).await).await, ["VALUES_KEPT"]);
+    for (id, slug) in ids[2..].iter().zip(["nail", "sign"]) {
+        let product = read(new, &format!("products/{slug}")).await;
+        assert_eq!(read(new, &format!("categories/{id}")).await["product_order"], json!([product["id"]]));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn texts_for_search_engines_are_translated_and_outlast_a_request_without_them() {
+    let bench = &Bench::start().await;
+    let languages = ask(Method::PATCH, "/api/v2/settings").json(&json!({"further_languages": ["de"]}));
+    bench.write(languages.header("if-match", "*")).await.expect(200);
+    bench
+        .import(CNY, "Handle,Title,Status,Variant Price,SEO Title,SEO Description\ncup,Cup,active,9,Blue,For tea\n")
+        .await;
+    let path = format!("/api/v2/translations/{}/de", text(&read(bench, "products/cup").await["id"]));
+
+    for (body, expected) in [
+        (json!({"seo_title": "Blau", "seo_description": "Für Tee"}), json!(["Blau", "Für Tee"])),
+        (json!({"name": "Tasse"}), json!(["Blau", "Für Tee"])),
+        (json!({"name": "Tasse", "seo_title": null, "seo_description": null}), json!([null, "For tea"])),
+    ] {
+        bench.write(ask(Method::PUT, &path).json(&body).header("if-match", "*")).await.expect(200);
+        let is_shown = |shown: &Value| json!([shown["seo_title"], shown["seo_description"]]) == expected;
+        bench.until("/api/v2/storefront/products/cup?lang=de", is_shown).await;
+    }
 }

@@ -95,10 +95,11 @@ pub async fn run(args: &ImportArgs) -> anyhow::Result<()> {
         if asks("mode") {
             file.ask_for_mode(true);
         }
-        for id in [QuestionId::Currency, QuestionId::Markets, QuestionId::CompareAt, QuestionId::Dates] {
-            if !asks(id.name()) {
-                file.accept(id);
-            }
+        if !asks("currency") {
+            file.accept(QuestionId::Currency);
+        }
+        if args.yes {
+            file.accept_optional_questions();
         }
         planned = preview;
     }

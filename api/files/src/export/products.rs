@@ -117,6 +117,7 @@ const COLUMNS: &[(TableColumn, CellSource)] = &[
     (TableColumn::code("Gift card"), Variant(|variant| flag(variant.is_gift_card))),
     (TableColumn::text("Category condition"), CategoryRow),
     (TableColumn::text("Product order"), CategoryRow),
+    (TableColumn::text("Condition SKUs"), CategoryRow),
 ];
 
 const SHOPIFY_COLUMNS: &[TableColumn] = &[
@@ -268,6 +269,7 @@ impl<W: Write> ProductFile<W> {
         cells[position("Row type")] = "category".into();
         cells[position("Description")] = Cell::from(&category.description);
         cells[position("Category condition")] = optional(category.condition.as_deref());
+        cells[position("Condition SKUs")] = pairs(&category.condition_skus);
         cells[position("Product order")] = join(&category.product_order);
         if let Some((address, text)) = &category.picture {
             cells[position("Pictures")] = address.into();

@@ -383,16 +383,18 @@ fn read_item(row: &mut FieldRow<'_>, currency: Currency, may_lack_price: bool) -
 fn read_packed(row: &mut FieldRow<'_>, packed: &[ColumnIndex], currency: Currency) -> Result<Vec<Item>, Skipped> {
     let (whole, mut items) = (row.cells, Vec::new());
     for place in packed.iter().map(|at| whole.place(Some(*at))).filter(|place| !place.value.is_empty()) {
-        let Some(cells) = packed_items::unpack(place.value) else {
+        let Some(unpacked) = packed_items::unpack(place.column, place.value) else {
             let message = "the cell is no item with a name, a quantity and a total: the order is imported without it";
             row.shelf.problems.change(&place, ProblemCode::NotSupported, message);
             continue;
         };
-        let columns = Columns::new(&vec![place.column.to_owned(); cells.len()]);
+        let columns = Columns::new(&vec![place.column.to_owned(); packed_items::FIELDS.len()]);
         let fields = FieldColumns(packed_items::FIELDS.into_iter().enumerate().collect());
-        let record = Record { row: place.row, line: place.line, cells };
-        let cells = Cells { columns: &columns, record: &record };
-        items.push(read_item(&mut FieldRow { cells, fields: &fields, shelf: &mut *row.shelf }, currency, false)?);
+        for cells in unpacked {
+            let record = Record { row: place.row, line: place.line, cells };
+            let cells = Cells { columns: &columns, record: &record };
+            items.push(read_item(&mut FieldRow { cells, fields: &fields, shelf: &mut *row.shelf }, currency, false)?);
+        }
     }
     Ok(items)
 }

@@ -44,6 +44,7 @@ pub struct OwnColumns {
     schedule: Option<ColumnIndex>,
     row_type: Option<ColumnIndex>,
     condition: Option<ColumnIndex>,
+    condition_skus: Option<ColumnIndex>,
     product_order: Option<ColumnIndex>,
     own_fields: OwnFieldColumns,
 }
@@ -79,6 +80,7 @@ impl OwnColumns {
             row_type: columns.take(&["row type"]),
             product_order: columns.take(&["product order"]),
             condition: columns.take(&["category condition"]),
+            condition_skus: columns.take(&["condition skus"]),
             own_fields: OwnFieldColumns::take(columns),
         }
     }
@@ -152,6 +154,7 @@ impl OwnColumns {
             shelf.problems.change(&cells.place(self.schedule), ProblemCode::InvalidDate, message);
         }
         let field_cells = self.own_fields.read(cells, shelf);
+        let named_sku = |pair: &String| split_pair(pair).map(|(code, id)| (code, id.to_owned()));
         let category = ImportedCategory {
             external_id: shelf.text(cells, id),
             place: (cells.record.row, cells.record.line),
@@ -159,6 +162,7 @@ impl OwnColumns {
             description: shelf.text(cells, description),
             picture: filled(cells, picture).map(|address| (address, shelf.text(cells, self.picture_texts))),
             product_order: list(cells, self.product_order),
+            condition_skus: list(cells, self.condition_skus).iter().filter_map(named_sku).collect(),
             condition: Some(shelf.text(cells, self.condition)).filter(|text| !text.is_empty()),
             is_hidden,
             schedule: schedule.unwrap_or_default(),

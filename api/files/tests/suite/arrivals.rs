@@ -46,7 +46,8 @@ fn the_list_of_a_till_has_products_with_costs() {
     let file = read("Item Number,Item Name,Average Unit Cost,Regular Price,MSRP,Qty\n101,Pot,5.10,12.00,14.00,8\n");
     assert_eq!(variants(&file), ["101 [] 1200 8 was 1400"]);
 
-    let chinese = read("名称（必填）,条码,进货价（必填）,销售价（必填）,净含量\n茶,691,5.1,12,250g\n茶,692,5.1,13,\n");
+    let chinese =
+        read("名称（必填）,条码,进货价（必填）,销售价（必填）,净含量\n茶,691,5.1,12,250g\n茶,692,5.0975,13,\n");
     assert_eq!(variants(&chinese), ["茶 [] 1200 0", "茶-692 [] 1300 0"]);
     assert_eq!(chinese.catalogue.variants().next().unwrap().content.as_deref(), Some("250 g"));
     for file in [file, chinese] {
@@ -167,4 +168,20 @@ fn orders_of_webtoffee_keep_their_refunds_and_coupons() {
     );
     let order = &file.catalogue.orders[0];
     assert_eq!((order.refunded.0.minor, order.coupons.concat().as_str()), (350, "ten"));
+}
+
+#[test]
+fn fees_of_webtoffee_are_lines_and_negative_ones_are_discounts() {
+    for separator in ["||", ";"] {
+        let fees = format!("name:Wrapping|total:2.00|tax:0.00{separator}name:Prepaid|total:-0.50|tax:0.00");
+        let file = read(format!(
+            "order_number,order_date,order_total,fee_items,line_item_1\n\
+             7,2026-01-02,10.50,{fees},name:Cup|product_id:7|quantity:1|total:9.00\n"
+        ));
+
+        let order = &file.catalogue.orders[0];
+        let lines = Vec::from_iter(order.lines.iter().map(|line| (line.title.as_str(), line.total.0.minor)));
+        assert_eq!(lines, [("Cup", 900), ("Wrapping", 200), ("Prepaid", 0)]);
+        assert_eq!((order.discount.0.minor, codes(&file)), (50, vec![]));
+    }
 }

@@ -377,13 +377,14 @@ fn products_in_the_form_of_shopify_have_the_same_variants() {
     (tea.is_plain_text, tea.description) = (true, "2 < 3 &amp;\nnew".to_owned());
     tea.pictures = ["1", "2", "3"].map(|name| format!("https://shop.example/{name}.jpg")).into();
     let currency = Some("EUR".parse().unwrap());
-    for (_, bytes) in exported(&file, ProductLayout::Shopify { currency }) {
+    for (format, bytes) in exported(&file, ProductLayout::Shopify { currency }) {
         let again = read_bytes(&bytes, &answers("EUR")).unwrap();
+        let header_rows = u64::from(!matches!(format, TableFormat::Ndjson));
         check(
             &again,
             "shopify_products",
             &short(&file).iter().map(String::as_str).collect::<Vec<_>>(),
-            &[(3, ProblemCode::MissingStock)],
+            &[(header_rows + 2, ProblemCode::MissingStock)],
         );
         let old = file.catalogue.products[0].unpack();
         let new = again.catalogue.products[0].unpack();

@@ -23,7 +23,7 @@ use agora_domain::{
     Document, Money, Sku, SkuId, Uid,
     catalogue::{Category, CategoryStatus, Manufacturer, PriceList, Product, ProductStatus, Translation, sku_name},
     document::{DocumentId, ListKey},
-    fields::FieldOwner,
+    fields::{FieldOwner, OwnFields},
     id::PrefixedId,
     markdown::{move_pictures, picture_at},
     people::Permission,
@@ -64,7 +64,7 @@ pub async fn products(call: Call) -> ApiResult<Reply> {
         let fields = rows.own_fields().map_err(io::Error::other)?;
         let keys = fields.keys(&FieldOwner::CATALOGUE);
         let mut file = ProductFile::with_fields(output, format, layout, keys)?;
-        let mut shop = ExportedShop { rows, categories: BTreeMap::new(), has_stock, address };
+        let mut shop = ExportedShop { rows, fields: &fields, categories: BTreeMap::new(), has_stock, address };
         for id in rows.document_ids::<Product>(ListKey::ALL, None, false) {
             let document = rows.document(id.map_err(io::Error::other)?).map_err(io::Error::other)?;
             if let Some(document) = document {
@@ -94,6 +94,7 @@ pub async fn products(call: Call) -> ApiResult<Reply> {
 /// Reads products in the form in which files contain them.
 struct ExportedShop<'a> {
     rows: &'a ReadView,
+    fields: &'a OwnFields,
     /// Paths such as `Tea > Green`, each with the paths of its hidden levels.
     categories: BTreeMap<Uid, (String, Vec<String>)>,
     has_stock: bool,
@@ -129,11 +130,18 @@ impl ExportedShop<'_> {
             let id = id.map_err(io::Error::other)?;
             let Some(category) = rows.content::<Category>(id.uid()).map_err(io::Error::other)? else { continue };
             let (is_hidden, schedule) = (category.status == CategoryStatus::Hidden, category.schedule);
-            let field_cells = field_cells(&category.fields);
+            let field_cells = field_cells(self.fields, FieldOwner::Category, &category.fields, &self.address);
             let picture = category.picture.map(|picture| (self.picture(&picture.hash), picture.alt));
             let mut product_order = Vec::new();
             for product in &category.product_order {
                 product_order.extend(self.slug(product.uid())?);
+            }
+
+            let mut condition_skus = Vec::new();
+            let words = category.condition.iter().flat_map(|source| source.split(['"', '\'']));
+            for named in words.filter_map(|word| SkuId::parse_prefixed(word).ok()) {
+                let sku = rows.sku(named).map_err(io::Error::other)?;
+                condition_skus.extend(sku.map(|sku| (sku.terms.code.clone(), named.to_string())));
             }
 
             all.push(ImportedCategory {
@@ -145,6 +153,7 @@ impl ExportedShop<'_> {
                 field_cells,
                 description: category.description,
                 condition: category.condition,
+                condition_skus,
                 product_order,
                 picture,
             });
@@ -255,7 +264,7 @@ impl ExportedShop<'_> {
                 picture: variant.picture.as_deref().map(|hash| self.picture(hash)),
                 compare_at: variant.compare_at_minor.map(|minor| PriceTag(Money::new(minor, sku.terms.price.currency))),
                 compare_at_kind: variant.compare_at_kind.map(|kind| kind.as_str().to_owned()),
-                field_cells: field_cells(&variant.fields),
+                field_cells: field_cells(self.fields, FieldOwner::Variant, &variant.fields, &self.address),
                 content: variant.content,
                 content_base: variant.content_base,
                 options: variant.options,
@@ -279,7 +288,7 @@ impl ExportedShop<'_> {
         Ok(ImportedProduct {
             plain_fields: plain_fields_of(&product, maker.as_ref()),
             external_id: DocumentId::<Product>::from(document.id).to_string(),
-            field_cells: field_cells(&product.fields),
+            field_cells: field_cells(self.fields, FieldOwner::Product, &product.fields, &self.address),
             slug: Some(product.slug),
             title: product.title,
             description: product.description,

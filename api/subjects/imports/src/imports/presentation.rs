@@ -1,7 +1,7 @@
 //! Translations, and the pictures, conditions and order of categories, from Agora's own file. They are written
-//! after the products, and only for what the import has created.
+//! after the products, and only for what the import has created. An older category only gets a missing order.
 
-use agora_actors::{ReadView, block_in_place};
+use agora_actors::ReadView;
 use agora_api_base::response::problem::ApiResult;
 use agora_api_catalogue::translations::checked;
 use agora_domain::{
@@ -11,8 +11,8 @@ use agora_domain::{
     command::NAME_CHARS_MAX,
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
 };
-use agora_files::{Catalogue, ImportedTranslation, RowIssue};
-use serde_json::{Map, Value, json};
+use agora_files::{Catalogue, ImportedCategory, ImportedTranslation, RowIssue, pictures_in_cells};
+use serde_json::{Value, json};
 
 use super::{
     categories::Categories,
@@ -33,29 +33,38 @@ pub async fn write(
 ) -> Result<Vec<RowIssue>, StoppedImport> {
     let mut issues = Vec::new();
     for (number, category) in (0..).zip(&catalogue.categories) {
-        let Some(id) = categories.find(&category.path).filter(|id| *id > writer.import) else { continue };
-        let (row, line) = category.place;
+        let Some(id) = categories.find(&category.path) else { continue };
+        let is_new = id > writer.import;
+        let mut found = Vec::new();
 
-        if let Some(source) = &category.condition {
-            let plan = |view: &ReadView| plan_condition(view, id, source, catalogue, categories);
-            let refusal = writer.write("condition", number, plan).await?.err();
-            issues.extend(refusal.map(|issue| issue.at(row, line).in_column("Category condition").into_warning()));
-        }
-
-        let mut changes = Map::new();
-        if let Some((servers, (address, text))) = servers.zip(category.picture.as_ref()) {
-            let alt: String = text.chars().take(NAME_CHARS_MAX).collect();
-            // No product has this number.
-            match download(writer, servers, [u64::MAX, number], address).await? {
-                Ok(hash) => changes.extend([("picture".to_owned(), json!({"hash": hash, "alt": alt}))]),
-                Err(why) => issues.push(RowIssue::warning("PICTURE_MISSING", why).at(row, line).for_value("", address)),
+        let mut picture = None;
+        if let Some(servers) = servers.filter(|_| is_new) {
+            let own = category.picture.iter().map(|(address, text)| (address, Some(text)));
+            let of_fields = pictures_in_cells(&category.field_cells).into_iter().map(|address| (address, None));
+            let addresses: Vec<(&String, Option<&String>)> = own.chain(of_fields).collect();
+            for (at, (address, text)) in (0_u64..).zip(addresses) {
+                let alt: Option<String> = text.map(|text| text.chars().take(NAME_CHARS_MAX).collect());
+                // No product has such a number.
+                match download(writer, servers, [u64::MAX - at, number], address).await? {
+                    Ok(hash) => picture = alt.map(|alt| json!({"hash": hash, "alt": alt})).or(picture),
+                    Err(why) => found.push(RowIssue::warning("PICTURE_MISSING", why).for_value("", address)),
+                }
             }
         }
+        if let Some(picture) = picture {
+            let plan = |_: &ReadView| Ok(Ok(patch(id, &json!({"picture": picture}))));
+            found.extend(writer.write("presentation", number, plan).await?.err());
+        }
 
-        let plan = |view: &ReadView| plan_category(view, id, &category.product_order, changes.clone()).map(Ok);
-        issues.extend(
-            writer.write("presentation", number, plan).await?.err().map(|issue| issue.at(row, line).into_warning()),
+        let plan = |view: &ReadView| plan_condition(view, id, is_new, category, catalogue, categories);
+        found.extend(
+            writer.write("condition", number, plan).await?.err().map(|issue| issue.in_column("Category condition")),
         );
+        let plan = |view: &ReadView| plan_order(view, id, &category.product_order);
+        found.extend(writer.write("order", number, plan).await?.err().map(|issue| issue.in_column("Product order")));
+
+        let (row, line) = category.place;
+        issues.extend(found.into_iter().map(|issue| issue.at(row, line).into_warning()));
     }
 
     for (number, given) in (0..).zip(&catalogue.translations) {
@@ -70,44 +79,54 @@ pub async fn write(
 fn plan_condition(
     view: &ReadView,
     id: Uid,
-    source: &str,
+    is_new: bool,
+    given: &ImportedCategory,
     catalogue: &Catalogue,
     categories: &Categories,
 ) -> ApiResult<Result<StepPlan, RowIssue>> {
-    let mut condition = source.to_owned();
+    let Some(source) = &given.condition else { return Ok(Ok(StepPlan::Nothing)) };
+    let mut condition = source.clone();
     for former in source.split(['"', '\'']) {
         let Some((prefix, _)) = former.split_once('_').filter(|(_, rest)| rest.parse::<Uid>().is_ok()) else {
             continue;
         };
-        let Some(present) = present_id(view, former, catalogue, categories)? else {
+        let present = match given.condition_skus.iter().find(|(_, named)| named == former) {
+            Some((code, _)) => view.sku_by_code(code)?.map(|sku| sku.id.0),
+            None => {
+                let named = catalogue.categories.iter().find(|category| category.external_id == former);
+                named.and_then(|category| categories.find(&category.path))
+            }
+        };
+        let Some(present) = present else {
             let message = format!("the condition names {former} of the other shop: it is left out");
             return Ok(Err(RowIssue::warning("NOT_SUPPORTED", message)));
         };
         condition = condition.replace(former, &format!("{prefix}_{present}"));
     }
 
-    Ok(Ok(patch(id, &json!({"condition": condition}))))
-}
-
-fn present_id(view: &ReadView, former: &str, catalogue: &Catalogue, categories: &Categories) -> ApiResult<Option<Uid>> {
-    if let Some(category) = catalogue.categories.iter().find(|category| category.external_id == former) {
-        return Ok(categories.find(&category.path));
+    if view.content::<Category>(id)?.is_none_or(|stored| stored.condition.as_ref() == Some(&condition)) {
+        return Ok(Ok(StepPlan::Nothing));
     }
-
-    let product = block_in_place(|| catalogue.products().find(|product| product.external_id == former));
-    let Some(slug) = product.and_then(|product| product.slug) else { return Ok(None) };
-    Ok(view.document_by_code::<Product>(&slug)?.map(|document| document.id))
+    Ok(if is_new { Ok(patch(id, &json!({"condition": condition}))) } else { Err(kept("condition")) })
 }
 
-fn plan_category(view: &ReadView, id: Uid, slugs: &[String], mut changes: Map<String, Value>) -> ApiResult<StepPlan> {
+fn plan_order(view: &ReadView, id: Uid, slugs: &[String]) -> ApiResult<Result<StepPlan, RowIssue>> {
     let mut order: Vec<DocumentId<Product>> = Vec::new();
     for slug in slugs.iter().take(ORDERED_PRODUCTS_MAX) {
         let product = view.document_by_code::<Product>(slug)?.map(|document| DocumentId::from(document.id));
         let product = product.filter(|product| !order.contains(product));
         order.extend(product);
     }
-    changes.extend((!order.is_empty()).then(|| ("product_order".to_owned(), json!(order))));
-    Ok(if changes.is_empty() { StepPlan::Nothing } else { patch(id, &Value::Object(changes)) })
+
+    let stored = view.content::<Category>(id)?.map(|category| category.product_order).unwrap_or_default();
+    if order.is_empty() || order == stored {
+        return Ok(Ok(StepPlan::Nothing));
+    }
+    Ok(if stored.is_empty() { Ok(patch(id, &json!({"product_order": order}))) } else { Err(kept("order of products")) })
+}
+
+fn kept(what: &str) -> RowIssue {
+    RowIssue::warning("VALUES_KEPT", format!("the shop has this already, and keeps its own {what}"))
 }
 
 fn patch(id: Uid, changes: &Value) -> StepPlan {
@@ -134,8 +153,7 @@ fn plan_translation(
         Some(fault) => Err(RowIssue::of(fault.code, fault.message).in_column(&fault.pointer)),
         None if object < writer.import => {
             let stored = view.content::<Translation>(Translation::id_of(object, texts.language))?;
-            let message = "the shop has this already, and keeps its own values of: translation";
-            if stored == Some(texts) { Ok(StepPlan::Nothing) } else { Err(RowIssue::warning("VALUES_KEPT", message)) }
+            if stored == Some(texts) { Ok(StepPlan::Nothing) } else { Err(kept("translation")) }
         }
         None => Ok(put(Translation::id_of(object, texts.language), &texts)),
     })

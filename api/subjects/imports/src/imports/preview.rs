@@ -136,6 +136,7 @@ pub async fn preview(mut call: Call) -> ApiResult<Reply> {
     let read = file.read(&call.api, answers, move |packed, file| -> ApiResult<Contents> {
         let (mut file, _) = tables::complete(&shop, packed, file, given, update_prices)?;
         access::check_may_write(caller, file.kind)?;
+        tables::doubt_mode(&mut file, &shop.read_local()?, update_prices)?;
         MissingSettings::find(&mut file, &rules, adds_settings);
         if access::has_records(file.kind) {
             return Ok(Contents::Records(Box::new(file)));

@@ -112,7 +112,8 @@ pub async fn start(mut call: Call) -> ApiResult<Reply> {
     call.require_level(AUDIT_LEVEL)?;
     let (shop, given) = (call.api.shop.clone(), answers.clone());
     let planned = file.read(&call.api, answers, move |packed, file| -> ApiResult<(FilePlan, Option<ImportTable>)> {
-        let (file, table) = tables::complete(&shop, packed, file, given.clone(), update_prices)?;
+        let (mut file, table) = tables::complete(&shop, packed, file, given.clone(), update_prices)?;
+        file.accept_optional_questions();
         Ok((FilePlan::of(&file, &given, pictures), table))
     });
     let (file, planned) = planned.await?;

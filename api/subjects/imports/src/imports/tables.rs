@@ -6,7 +6,7 @@ use agora_api_base::response::problem::{ApiResult, Problem};
 use agora_domain::catalogue::{Import, ImportTable};
 use agora_files::{ColumnField, ImportAnswers, ProblemCode, QuestionId, ReadFile, Severity, TableMode};
 
-use super::{access::has_records, levels::ShopLocations, packed::PackedFile};
+use super::{levels::ShopLocations, packed::PackedFile};
 
 /// Number of the latest imports with the same header that are read.
 const EARLIER_MAX: usize = 20;
@@ -34,11 +34,7 @@ pub fn complete(
     if may_have_own_currency && file.terms.currency == own_currency && !has_other_signs && view.is_set_up()? {
         file.accept(QuestionId::Currency);
     }
-    if !may_wait(&view, update_prices)? && !has_records(file.kind) {
-        for id in [QuestionId::Markets, QuestionId::CompareAt, QuestionId::Dates] {
-            file.accept(id);
-        }
-    }
+
     Ok((file, table))
 }
 
@@ -63,15 +59,22 @@ pub fn find_shared_codes(file: &mut ReadFile, view: &ReadView) -> ApiResult<()> 
     Ok(())
 }
 
-/// Whether so many rows fail that the table is probably of another kind.
-fn is_misread(view: &ReadView, file: &ReadFile) -> ApiResult<bool> {
+/// Lets a preview ask what a plain table does, if nearly all of its rows fail.
+///
+/// # Errors
+/// 500 when the rows cannot be read.
+pub fn doubt_mode(file: &mut ReadFile, view: &ReadView, update_prices: Option<bool>) -> ApiResult<()> {
+    let Some(table) = &file.table else { return Ok(()) };
     let mut failed = file.problems.failed_rows.clone();
-    let has_titles =
-        file.table.iter().flat_map(|table| &table.columns).any(|column| column.field == ColumnField::Title);
+    let has_titles = table.columns.iter().any(|column| column.field == ColumnField::Title);
     for stock in file.catalogue.stock.iter().filter(|_| has_titles) {
         failed.extend(view.sku_by_code(&stock.sku_code)?.is_none().then_some(stock.row));
     }
-    Ok(file.rows >= DOUBTED_ROWS_MIN && 10 * failed.len() as u64 >= 9 * file.rows)
+
+    if file.rows >= DOUBTED_ROWS_MIN && 10 * failed.len() as u64 >= 9 * file.rows {
+        file.ask_for_mode(may_wait(view, update_prices)?);
+    }
+    Ok(())
 }
 
 fn complete_table(
@@ -115,8 +118,7 @@ fn complete_table(
         file.accept_usual_columns();
     }
     let update_prices = update_prices.unwrap_or(false);
-    let may_ask = answers.mode.is_none() && !is_repeated;
-    if may_ask && (is_misread(&view, &file)? || has_both_modes && has_unused_values(&view, &file, update_prices)?) {
+    if answers.mode.is_none() && has_both_modes && !is_repeated && has_unused_values(&view, &file, update_prices)? {
         file.ask_for_mode(may_wait);
     }
     Ok((file, Some(stored)))

@@ -19,7 +19,7 @@ use agora_domain::{
     people::{Actor, Origin, Requester},
 };
 use agora_files::{
-    Catalogue, ImportAnswers, ImportKind, ImportedPrice, ImportedPriceList, QuestionId, ReadFile, RowIssue, StockTarget,
+    Catalogue, ImportAnswers, ImportKind, ImportedPrice, ImportedPriceList, ReadFile, RowIssue, StockTarget,
 };
 use futures_util::{StreamExt, stream::FuturesOrdered};
 use parking_lot::Mutex;
@@ -109,7 +109,7 @@ pub fn steps(catalogue: &Catalogue, with_pictures: bool) -> u64 {
 fn pictured(catalogue: &Catalogue) -> impl Iterator<Item = usize> {
     let products = catalogue.products().enumerate();
     products
-        .filter(|(_, product)| !product.pictures.is_empty() || !product.described_pictures().is_empty())
+        .filter(|(_, product)| !product.pictures.is_empty() || !product.further_pictures().is_empty())
         .map(|(at, _)| at)
 }
 
@@ -173,7 +173,7 @@ async fn load(writer: &ImportWriter, import: &Import) -> Result<ReadFile, Stoppe
         Ok(mut file) => {
             let rules = api.shop.rules()?;
             file.accept_usual_columns();
-            file.accept(QuestionId::Markets);
+            file.accept_optional_questions();
             let missing = block_in_place(|| -> ApiResult<MissingSettings> {
                 let view = api.shop.read_local()?;
                 tables::find_shared_codes(&mut file, &view)?;
@@ -201,7 +201,7 @@ pub fn answers_of(import: &Import) -> Option<ImportAnswers> {
         dates: reading.dates.as_deref().map(str::parse).transpose().ok()?,
         compare_at: reading.compare_at,
         has_prior_prices: false,
-        is_compare_at_unknown: true,
+        is_compare_at_unknown: false,
         markets: reading.markets.as_deref().unwrap_or_default().parse().ok()?,
         shop_currency: None,
         time_zone: reading.time_zone.clone(),
