@@ -23,6 +23,7 @@ mod payments;
 mod reviews;
 mod rules;
 mod sales;
+mod undo;
 mod visitors;
 pub mod web;
 
@@ -172,6 +173,7 @@ async fn create_today(
         web::create(&own).await?;
         reviews::create(&own).await?;
         gift_cards::create(&own).await?;
+        undo::create(&own).await?;
         office::create(&own, customers, skus).await
     };
     let ((), (), team) =
