@@ -163,7 +163,8 @@ def main() -> None:
     entries = {code: country(code, sources["ZZ"] | one, phones) for code, one in sources.items() if code not in SKIPPED}
     for locale in CLDR_LOCALES.split():
         language, code = locale.split("-")
-        entries[code]["regions"] = cldr_regions(Path(cldr), code, language)
+        # The names are for lists. Labels and invoices print the code.
+        entries[code] |= {"abbreviates": True, "regions": cldr_regions(Path(cldr), code, language)}
     lines = [f'"{code}":{json.dumps(one, ensure_ascii=False, separators=(",", ":"))}' for code, one in entries.items()]
     target = Path(__file__).with_suffix(".json")
     head = '{"credits":' + json.dumps(CREDITS, indent=0) + ',"countries":{\n'

@@ -229,11 +229,25 @@ pub fn invented_deliveries(rules: &ShopRules) -> Vec<Value> {
 fn address(place: &str) -> Value {
     let code = place.split('-').next().unwrap_or(place);
     let country = Country::of(code);
-    let first = country.and_then(|country| country.regions.first()?.first()).map(|region| format!("{code}-{region}"));
+    // Where the post uses no regions, the first may have a tax of its own, as Åland and Aruba do.
+    let with_regions = country.filter(|country| country.fields.contains('S'));
+    let first =
+        with_regions.and_then(|country| country.regions.first()?.first()).map(|region| format!("{code}-{region}"));
     let region = if code == place { first } else { Some(place.to_owned()) };
     let postal_code = country.map(|country| &country.postal_example);
     json!({
         "name": "Smoke test", "phone": "+12025550100", "line1": "1 Test Street", "city": "Test",
         "country": code, "region": region, "postal_code": postal_code,
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_invented_address_has_a_region_only_where_the_post_uses_one() {
+        assert_eq!(address("NL")["region"], Value::Null);
+        assert_eq!(address("US")["region"], "US-AL");
+    }
 }

@@ -39,13 +39,12 @@ impl Address {
         });
         // The layouts of city states contain the city.
         let has_city = self.city.len() > 2 && layout.contains(&self.city.to_uppercase());
-        let needs_region = Country::of(&self.country).is_none_or(|country| country.fields.contains('S'));
         let value = |letter: &str| match letter {
             "1" => self.line1.as_str(),
             "2" => self.line2.as_str(),
             "D" => self.district.as_str(),
             "C" if !has_city => self.city.as_str(),
-            "S" if needs_region => self.region.as_deref().map_or("", |code| region_name(code, is_latin)),
+            "S" => self.region.as_deref().map_or("", |code| region_name(code, is_latin)),
             "Z" => self.postal_code.as_str(),
             _ => "",
         };
@@ -96,7 +95,7 @@ mod tests {
     fn an_address_has_the_order_of_its_country_and_names_it_only_abroad() {
         for (place, from, written) in [
             (["DE", "", "Berlin", "Weg 1", "10115"], "DE", "Weg 1|10115 Berlin"),
-            (["DE", "DE-BE", "Berlin", "Weg 1", "10115"], "DE", "Weg 1|10115 Berlin"),
+            (["DE", "DE-BE", "Berlin", "Weg 1", "10115"], "DE", "Weg 1|10115 Berlin BE"),
             (["US", "US-NY", "Albany", "1 Elm St", "12207"], "DE", "1 Elm St|Albany, NY 12207|UNITED STATES"),
             (["UK", "", "London", "1 Elm St", "EC1Y 8SY"], "GB", "1 Elm St|London|EC1Y 8SY"),
             (["JP", "JP-13", "世田谷区", "若林1-1", "154-0023"], "JP", "154-0023|東京都 世田谷区|若林1-1"),
