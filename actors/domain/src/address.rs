@@ -57,15 +57,18 @@ impl Serialize for Address {
 
 impl<'de> Deserialize<'de> for Address {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        if deserializer.is_human_readable() {
-            return Self::deserialize(deserializer);
-        }
+        let mut address = if deserializer.is_human_readable() {
+            Self::deserialize(deserializer)?
+        } else {
+            let (name, phone, country, region, city, district, line1, line2, postal_code) =
+                Deserialize::deserialize(deserializer)?;
+            Self { name, phone, country, region, city, district, line1, line2, postal_code, company: String::new() }
+        };
 
-        let (name, phone, country, region, city, district, line1, line2, postal_code) =
-            Deserialize::deserialize(deserializer)?;
-        let company = String::new();
-        let mut address = Self { name, phone, country, region, city, district, line1, line2, postal_code, company };
-        if let Some(at) = address.line2.trim_end().rfind(COMPANY_MARK) {
+        // A leader of release 0.8 also copies the mark into JSON.
+        if address.company.is_empty()
+            && let Some(at) = address.line2.trim_end().rfind(COMPANY_MARK)
+        {
             address.company = address.line2.split_off(at + 1);
             address.line2.pop();
         }

@@ -83,6 +83,9 @@ impl BuyerRequest {
         match self {
             Self::Register { .. } | Self::MergeCarts { .. } => SELLING_LEVEL,
             Self::CheckOut { purchase, .. } => purchase.required_level(),
+            Self::Create { customer, .. } if customer.addresses.iter().any(|one| !one.company.is_empty()) => {
+                TERMS_LEVEL
+            }
             Self::MoveIn(_) | Self::Create { .. } | Self::Rewrite { .. } => AUDIT_LEVEL,
             Self::SignUp { identities, .. } => {
                 identities.iter().map(ProvenIdentity::required_level).fold(AUDIT_LEVEL, u32::max)

@@ -4,6 +4,7 @@ mod automations;
 mod cart_reminders;
 mod carts;
 mod checkout;
+mod companies;
 mod conditions;
 mod contact_data;
 mod customers;

@@ -1,14 +1,18 @@
 //! Converts the addresses of a file. A part for which the shop has no field goes into the second line.
 
-use agora_domain::{address::Address, command::NAME_CHARS_MAX, country::Country};
+use agora_domain::{address::Address, command::NAME_CHARS_MAX, country::Country, document::TERMS_LEVEL};
 use agora_files::ImportedAddress;
 
 /// `country` is that of an address which names none.
-pub fn address(given: &ImportedAddress, country: &str) -> Address {
+pub fn address(given: &ImportedAddress, country: &str, feature_level: u32) -> Address {
     let country = if given.country.is_empty() { country } else { given.country.as_str() };
     let region = region_code(country, &given.region);
     let other_region = if region.is_some() { "" } else { given.region.as_str() };
-    let parts = [given.line2.as_str(), other_region];
+
+    // A leader of release 0.8 would drop the field.
+    let mut company: String = given.company.chars().take(NAME_CHARS_MAX).collect();
+    let in_line = if feature_level < TERMS_LEVEL { std::mem::take(&mut company) } else { String::new() };
+    let parts = [in_line.as_str(), given.line2.as_str(), other_region];
     let line2 = parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(", ");
     Address {
         name: given.name.clone(),
@@ -20,7 +24,7 @@ pub fn address(given: &ImportedAddress, country: &str) -> Address {
         line1: given.line1.clone(),
         line2: line2.chars().take(NAME_CHARS_MAX).collect(),
         postal_code: given.postal_code.clone(),
-        company: given.company.chars().take(NAME_CHARS_MAX).collect(),
+        company,
     }
 }
 
@@ -38,10 +42,19 @@ mod tests {
     use super::*;
 
     #[test]
+    fn the_company_stays_in_the_second_line_until_the_upgrade_is_finished() {
+        let given = ImportedAddress { company: "Mill".into(), line2: "Floor 3".into(), ..ImportedAddress::default() };
+        for (level, expected) in [(TERMS_LEVEL - 1, ["", "Mill, Floor 3"]), (TERMS_LEVEL, ["Mill", "Floor 3"])] {
+            let Address { company, line2, .. } = address(&given, "US", level);
+            assert_eq!([company, line2], expected);
+        }
+    }
+
+    #[test]
     fn a_region_becomes_its_code_or_stays_in_the_address() {
         let converted = |region: &str| {
             let given = ImportedAddress { region: region.into(), line2: "Mill".into(), ..ImportedAddress::default() };
-            let Address { region, line2, .. } = address(&given, "US");
+            let Address { region, line2, .. } = address(&given, "US", TERMS_LEVEL);
             (region, line2)
         };
         for region in ["CA", "US-CA", "california"] {

@@ -33,7 +33,7 @@ fn level_named(name: &str, rules: &ShopRules) -> Option<String> {
 }
 
 /// Converts a customer. In a file without levels, the first tag that is the code or the name of one assigns it.
-fn moved(given: &ImportedCustomer, rules: &ShopRules) -> MovedCustomer {
+fn moved(view: &ReadView, given: &ImportedCustomer, rules: &ShopRules) -> MovedCustomer {
     let level = match &given.level {
         Some(names) => {
             level_named(names, rules).or_else(|| names.split(',').find_map(|name| level_named(name.trim(), rules)))
@@ -44,12 +44,13 @@ fn moved(given: &ImportedCustomer, rules: &ShopRules) -> MovedCustomer {
     let digits = given.phone.as_ref().map(|phone| phone.replace(|sign: char| !sign.is_ascii_digit(), ""));
     let external_id = Some(given.external_id.clone());
     let is_contact = external_id == given.email || external_id == digits;
+    let home = &rules.pricing.set().trade.country;
     MovedCustomer {
         email: given.email.clone(),
         name: given.name.clone(),
         phone: given.phone.clone().unwrap_or_default(),
         level,
-        addresses: given.addresses.iter().map(|one| address(one, &rules.pricing.set().trade.country)).collect(),
+        addresses: given.addresses.iter().map(|one| address(one, home, view.state().feature_level)).collect(),
         details: ImportedDetails {
             accepts_marketing: given.accepts_marketing,
             accepts_sms_marketing: given.accepts_sms_marketing,
@@ -95,7 +96,7 @@ pub fn only_reset(customer: &Customer) -> Option<RowIssue> {
 /// # Errors
 /// 500 when the rows cannot be read.
 pub fn plan(view: &ReadView, given: &ImportedCustomer, rules: &ShopRules) -> ApiResult<RowPlan> {
-    let moved = moved(given, rules);
+    let moved = moved(view, given, rules);
     let (plan, warnings) = plan_given(view, find(view, &moved)?, given, moved, rules)?;
     let is_complete = matches!(plan, Ok(StepPlan::Nothing));
     Ok((if is_complete { Ok(plan_fields(view, given, rules, None)?) } else { plan }, warnings))
@@ -129,7 +130,7 @@ pub fn plan_fields(
     let mut values = values_in_cells(&rules.fields, FieldOwner::Customer, &given.field_cells);
     let exempt =
         Some(exemptions(given, rules)).filter(|all| !all.is_empty() && view.state().feature_level >= TERMS_LEVEL);
-    let customer = if values.is_empty() && exempt.is_none() { None } else { find(view, &moved(given, rules))? };
+    let customer = if values.is_empty() && exempt.is_none() { None } else { find(view, &moved(view, given, rules))? };
     let Some(customer) = customer.filter(Customer::is_known_to_shop) else { return Ok(StepPlan::Nothing) };
 
     values.0.retain(|key, _| !customer.fields.contains_key(key));
@@ -145,7 +146,7 @@ pub fn plan_fields(
 /// 500 when the rows cannot be read.
 pub fn plan_disabling(view: &ReadView, given: &ImportedCustomer, rules: &ShopRules) -> ApiResult<StepPlan> {
     let action = managing(Some(CustomerStatus::Disabled), GivenValues::default(), None);
-    Ok(find(view, &moved(given, rules))?.map_or(StepPlan::Nothing, |customer| perform(&customer, &action)))
+    Ok(find(view, &moved(view, given, rules))?.map_or(StepPlan::Nothing, |customer| perform(&customer, &action)))
 }
 
 fn managing(
@@ -178,7 +179,7 @@ fn perform(customer: &Customer, action: &CustomerAction) -> StepPlan {
 /// # Errors
 /// 500 when the rows cannot be read.
 pub fn earlier_plan(view: &ReadView, given: &ImportedCustomer, rules: &ShopRules) -> ApiResult<RowPlan> {
-    let moved = moved(given, rules);
+    let moved = moved(view, given, rules);
     let document = Customer::code_of(&moved).map(|code| view.document_by_code::<Customer>(&code)).transpose()?;
     let before = match document.flatten() {
         Some(document) if document.version > 1 => view.content_as_of::<Customer>(document.id, document.index - 1)?,

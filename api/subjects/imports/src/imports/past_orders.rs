@@ -27,7 +27,7 @@ fn buyer(order: &ImportedOrder) -> MovedCustomer {
 }
 
 /// Converts an order, without its customer.
-fn past_order(source: &str, order: &ImportedOrder) -> PastOrder {
+fn past_order(source: &str, order: &ImportedOrder, feature_level: u32) -> PastOrder {
     let lines = order.lines.iter().map(|line| PastLine {
         name: line.title.clone(),
         sku_code: line.sku_code.clone(),
@@ -52,8 +52,8 @@ fn past_order(source: &str, order: &ImportedOrder) -> PastOrder {
         total_minor: order.total.0.minor,
         refunded_minor: order.refunded.0.minor,
         coupon_codes: order.coupons.clone(),
-        shipping_address: order.shipping_address.as_ref().map(|given| address(given, "")),
-        billing_address: order.billing_address.as_ref().map(|given| address(given, "")),
+        shipping_address: order.shipping_address.as_ref().map(|given| address(given, "", feature_level)),
+        billing_address: order.billing_address.as_ref().map(|given| address(given, "", feature_level)),
         shipping_method: order.shipping_method.clone().unwrap_or_default(),
         payment_method: order.payment_method.clone().unwrap_or_default(),
         payment_reference: order.payment_reference.clone().unwrap_or_default(),
@@ -104,7 +104,8 @@ pub fn plan_customer(view: &ReadView, source: &str, order: &ImportedOrder) -> Ap
 /// # Errors
 /// 500 when the rows cannot be read.
 pub fn plan(view: &ReadView, source: &str, order: &ImportedOrder) -> ApiResult<RowPlan> {
-    let (mut after, mut warnings) = (past_order(source, order), Vec::new());
+    let mut after = past_order(source, order, view.state().feature_level);
+    let mut warnings = Vec::new();
     let is_paid_in_full = order.payment_status == PastPaymentStatus::Paid && order.refunded.0.minor == 0;
     after.payment_kept =
         order.is_cancelled && is_paid_in_full && order.is_refund_stated && view.state().feature_level >= TERMS_LEVEL;
