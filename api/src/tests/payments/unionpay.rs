@@ -32,7 +32,7 @@ async fn only_the_link_of_an_open_attempt_leads_to_unionpay_and_the_buyer_return
     let link = text(&attempt["action"]["url"]).replace("https://shop.example", "");
     let browse = async |request: Ask| shop.send(request.without("authorization")).await;
 
-    let opened = browse(get(&link).header("x-forwarded-proto", "https")).await;
+    let opened = browse(get(&link)).await;
     assert!(html(&opened).contains(&format!(r#"name="backUrl" value="https://shop.example{}""#, shop.callback_path)));
     let changed = browse(get(&link.replace("txnAmt%3D1000", "txnAmt%3D1"))).await;
     assert!(html(&changed).contains(r#""0;url=/""#) && changed.header("set-cookie").is_none());

@@ -7,7 +7,6 @@ use agora_actors::Consistency;
 use agora_api_base::{
     endpoint::Call,
     response::{problem::ApiResult, reply::Reply},
-    web::secured,
 };
 use agora_api_providers::callback_steps::callback_body;
 use agora_domain::{
@@ -54,7 +53,11 @@ pub async fn open(call: Call) -> ApiResult<Reply> {
         }
         script { (SCRIPT) }
     });
-    Ok(reply.cookie(secured(&call.headers, format!("{id}={encoded}; Max-Age={COOKIE_AGE_S}; HttpOnly; SameSite=Lax"))))
+
+    // The link's scheme is known also behind a proxy that sets no `X-Forwarded-Proto`.
+    let is_https = matches!(&payment.action, Some(PayerAction::Redirect { url }) if url.starts_with("https:"));
+    let secure = if is_https { "; Secure" } else { "" };
+    Ok(reply.cookie(format!("{id}={encoded}; Max-Age={COOKIE_AGE_S}; HttpOnly; SameSite=Lax{secure}")))
 }
 
 /// A form from another site comes without cookies, so the browser must request the page again.
