@@ -107,7 +107,8 @@ const SHOPS = {
     place: { locale: 'zh-CN', timezoneId: 'Asia/Shanghai' },
     name: '茶舍',
     region: 'CN-33',
-    address: { 'address-level2': '杭州', tel: '13800138000' },
+    listedCity: '杭州市',
+    address: { tel: '13800138000' },
     language: 'zh-CN',
     currency: 'CNY',
     amounts: { price: /¥100\.00/, fee: /¥10\.00/, tax: /¥12\.65/, total: /¥110\.00/ },
@@ -122,7 +123,7 @@ const PRODUCTS = [
 ].join('\n');
 
 /** Checks what the storefront shows, and orders. */
-async function buy(buyer, { name, region, address, language, amounts }, legalTexts) {
+async function buy(buyer, { name, region, listedCity, address, language, amounts }, legalTexts) {
   assert.equal(await buyer.locator('html').getAttribute('lang'), language);
   await buyer
     .locator('header')
@@ -142,6 +143,7 @@ async function buy(buyer, { name, region, address, language, amounts }, legalTex
   await buyer.goto(new URL('/checkout', buyer.url()).href);
   const fields = { email: 'ada@example.com', name: 'Ada', 'address-line1': 'Road 1', ...address };
   if (region) await buyer.locator('[autocomplete=address-level1]').selectOption(region);
+  if (listedCity) await buyer.locator('select[autocomplete=address-level2]').selectOption(listedCity);
   for (const [kind, text] of Object.entries(fields)) await buyer.locator(`[autocomplete=${kind}]`).fill(text);
   for (const amount of Object.values(amounts)) await buyer.locator('main').getByText(amount).first().waitFor();
   await buyer.locator('button[form=checkout]').click();
@@ -306,6 +308,7 @@ test(`a German shop fulfils its duties and is paid after at most ${COMPLETE_INPU
   accepts = true;
   await press('Save and open the shop');
   await said('Your shop is open');
+  await see('Buyers can’t reach this computer’s address.');
   assert.ok((await read('/setup/checklist')).is_ready && (await read('/config/invoices')).enabled);
 
   await buy(await stranger(running, link.origin, shop.place), shop, legalTexts);

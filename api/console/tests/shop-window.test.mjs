@@ -62,18 +62,18 @@ test('suggestions follow the text, fit a phone, and are chosen with the keys', a
   const option = name => page.getByRole('option', { name }).first();
   await field.fill('qqqzzz');
   await option('No products found').waitFor();
-  await field.fill('gaiw');
-  await option(/gaiwan.*¥/i).waitFor();
+  await field.fill('lidd');
+  await option(/lidded.*¥/i).waitFor();
   assert.ok((await page.getByRole('listbox').boundingBox()).x >= 0);
   await assertAccessible('suggestions');
 
   await field.fill('');
   assert.equal(await page.getByRole('option').count(), 0);
-  await field.fill('gaiwan');
-  await option(/gaiwan/i).waitFor();
+  await field.fill('lidded');
+  await option(/lidded/i).waitFor();
   await field.press('ArrowDown');
   await field.press('Enter');
-  await page.waitForURL(/\/p\/.*gaiwan/);
+  await page.waitForURL(/\/p\/.*lidded/);
 });
 
 // woocommerce/woocommerce#11031, furious-luke/django-address#194, angelleye/paypal-woocommerce#371
@@ -91,6 +91,27 @@ test('a street without a number is questioned but accepted, with company and sec
   await page.waitForURL(/\/o\//);
   await see(/<i>Tea Ltd.*Mill Lane, Rose Cottage/);
   assert.equal((await api('GET', orderPath())).address.company, '<i>Tea Ltd');
+});
+
+test('a Chinese buyer chooses city and district, and types one that is not listed', async () => {
+  const list = name => page.locator(`select[name=${name}]`);
+  await beginToBuy(await product(), PHONE);
+  await page.goto(`${home}/checkout?lang=zh`);
+  assert.equal(await list('city').inputValue(), 'Hangzhou');
+  await list('city').selectOption('杭州市');
+  await list('district').selectOption('西湖区');
+  await assertAccessible('/checkout');
+
+  await list('region').selectOption('CN-13');
+  assert.deepEqual([await list('city').inputValue(), await page.getByLabel('区县').inputValue()], ['', '']);
+  await list('city').selectOption('保定市');
+  await list('district').selectOption('其他');
+  await fill('区县', '雄安新区');
+  await page.locator('button[form=checkout]').click();
+  await page.waitForURL(/\/o\//);
+
+  const { region, city, district } = (await api('GET', orderPath())).address;
+  assert.deepEqual([region, city, district], ['CN-13', '保定市', '雄安新区']);
 });
 
 test('a rule for a German state makes the checkout list the states by name', async t => {

@@ -4,6 +4,7 @@
 //   npm install && npm run vendor
 
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { areaList } from '@vant/area-data';
 
 const from = new URL('../node_modules/', import.meta.url);
 const to = new URL('../vendor/', import.meta.url);
@@ -33,9 +34,27 @@ for (const [name, licence, source, target] of modules) {
 
 copyFileSync(new URL('@fontsource-variable/figtree/files/figtree-latin-wght-normal.woff2', from), new URL('figtree.woff2', to));
 
-for (const name of ['preact', '@preact/signals', 'htm', 'uqr', 'lucide-static', '@fontsource-variable/figtree']) {
+for (const name of [
+  'preact',
+  '@preact/signals',
+  'htm',
+  'uqr',
+  'lucide-static',
+  '@fontsource-variable/figtree',
+  '@vant/area-data',
+]) {
   copyFileSync(new URL(`${name}/LICENSE`, from), new URL(`licences/${name.replace(/^@/, '').replace('/', '-')}.txt`, to));
 }
+
+// China's districts by province and city. A code of GB/T 2260 has two digits for each level.
+const areas = {};
+for (const [code, name] of Object.entries(areaList.county_list)) {
+  const cities = (areas[`CN-${code.slice(0, 2)}`] ??= {});
+  // The city numbers 90 and 5002 only group the counties of a province and of Chongqing.
+  if (code.slice(2, 4) === '90') cities[name] = [];
+  else (cities[areaList.city_list[`${code.slice(0, 4).replace('5002', '5001')}00`]] ??= []).push(name);
+}
+writeFileSync(new URL('chinese-areas.js', to), `${banner('@vant/area-data', 'MIT')}export default ${JSON.stringify(areas)};\n`);
 
 // The icons in use. To add one, add its Lucide name and run this script.
 const icons = `archive arrow-down arrow-left arrow-right arrow-up ban boxes check chevron-down chevron-left chevron-right

@@ -1,9 +1,9 @@
 // A postal address as fields and as text.
 
 import { Check, Select, Text } from '../../console/components/fields.js';
-import { t } from '../../console/lib/i18n.js';
+import { isAtHome, t } from '../../console/lib/i18n.js';
 import { addressText, countries, formatOf, listedCode, placeName, regionsOf } from '../../console/lib/regions.js';
-import { html } from '../../console/lib/ui.js';
+import { html, useEffect, useState } from '../../console/lib/ui.js';
 import { EditForm, useForm } from './form.js';
 
 const FIELDS = ['name', 'company', 'phone', 'country', 'region', 'city', 'district', 'line1', 'line2', 'postal_code'];
@@ -11,6 +11,8 @@ const FIELDS = ['name', 'company', 'phone', 'country', 'region', 'city', 'distri
 const CHANNEL_ISLANDS = { GY: 'GG', JE: 'JE' };
 /** A numeral, or “s/n” for a house without one. Chinese spells numbers out, and often names only a building. */
 const HOUSE_NUMBER = /[\p{N}\p{Script=Han}]|\bs\/n\b/iu;
+/** The choice that turns a list of Chinese places into a text field. */
+const UNLISTED = '其他';
 
 /** Returns the address among the values of a form. @param {Record<string, string>} values */
 export const addressIn = values =>
@@ -76,8 +78,8 @@ function regionLabel(country) {
   return labels[kind] ?? t('Region');
 }
 
-/** @param {PlaceProps & { isPostal?: boolean }} props */
-function RegionField({ form, regions, isPostal = false }) {
+/** @param {PlaceProps & { isPostal?: boolean, reset?: Record<string, string> }} props */
+function RegionField({ form, regions, isPostal = false, reset }) {
   const { country } = form.values;
   const { fields = '', required = '' } = formatOf(country);
   const ruled = [...new Set(regions.split(' ').map(listedCode))].filter(code => code.startsWith(`${country}-`));
@@ -103,6 +105,7 @@ function RegionField({ form, regions, isPostal = false }) {
         options=${options}
         ...${form.field('region')}
         value=${listedCode(form.values.region ?? '')}
+        onInput=${(/** @type {string} */ region) => form.set({ ...reset, region })}
       />
     `}
   `;
@@ -115,6 +118,39 @@ export const PlaceFields = ({ form, regions, served, home }) => html`
     <${RegionField} form=${form} regions=${regions} />
   </div>
 `;
+
+/** Returns the districts of each city in the chosen province, for a buyer who reads Chinese. @param {Record<string, string>} values */
+function useChineseCities({ country, region }) {
+  const [areas, setAreas] = useState(/** @type {Record<string, Record<string, string[]>>} */ ({}));
+  const isListed = country === 'CN' && isAtHome(country);
+  useEffect(() => {
+    if (!isListed) return;
+    // Without the file, the buyer types.
+    import('../../console/vendor/chinese-areas.js').then(file => setAreas(file.default)).catch(() => {});
+  }, [isListed]);
+
+  return new Map(Object.entries(areas[listedCode(region)] ?? {}));
+}
+
+/**
+ * A city or district. Lists become outdated, so any name can be typed. A choice also sets the values of `reset`.
+ * @param {Pick<PlaceProps, 'form'> & { name: string, listed?: string[], reset?: Record<string, string> }} props
+ */
+function AreaField({ form, name, listed = [], reset, ...more }) {
+  const field = form.field(name);
+  // The list that the buyer has left. That of another province or city is offered again.
+  const [declined, setDeclined] = useState('');
+  const isTyped = !listed.length || declined === String(listed);
+  if (isTyped) return html`<${Text} ...${more} ...${field} />`;
+
+  /** @param {string} chosen */
+  const choose = chosen => {
+    if (chosen === UNLISTED) setDeclined(String(listed));
+    form.set({ ...reset, [name]: chosen === UNLISTED ? '' : chosen });
+  };
+  const options = [...new Set(['', ...listed, field.value, UNLISTED])].map(one => [one, one || t('Please choose')]);
+  return html`<${Select} ...${more} ...${field} options=${options} onInput=${choose} />`;
+}
 
 /** Asks about a missing house number, but does not insist: many houses have none. @param {Pick<PlaceProps, 'form'>} props */
 function StreetFields({ form }) {
@@ -162,7 +198,9 @@ export const CompanyField = ({ form, label }) => html`
  * @param {PlaceProps & { hasCompany?: boolean }} props
  */
 export function AddressFields({ form, regions, served, home, hasCompany = true }) {
-  const { country, district, postal_code } = form.values;
+  const { country, city, district, postal_code } = form.values;
+  const cities = useChineseCities(form.values);
+  const withoutListedCity = cities.has(city) ? { city: '', district: '' } : undefined;
   const { fields = '', required = '', layout, postal_example: example = '', postal_kind: kind = '' } = formatOf(country);
   /** @type {Record<string, string>} */
   const postalLabels = { zip: t('ZIP code'), pin: t('PIN code'), eircode: 'Eircode' };
@@ -181,10 +219,29 @@ export function AddressFields({ form, regions, served, home, hasCompany = true }
   const inputs = {
     '%1': html`<${StreetFields} key="street" form=${form} />`,
     '%D': Boolean(fields.includes('D') || district) && html`
-      <${Text} key="district" label=${t('District')} autocomplete="address-level3" ...${need(false)} ...${form.field('district')} />
+      <${AreaField}
+        key="district"
+        form=${form}
+        name="district"
+        label=${t('District')}
+        autocomplete="address-level3"
+        listed=${cities.get(city)}
+        ...${need(false)}
+      />
     `,
-    '%C': html`<${Text} key="city" label=${t('City')} autocomplete="address-level2" ...${need(needsCity)} ...${form.field('city')} />`,
-    '%S': html`<${RegionField} key="region" form=${form} regions=${regions} isPostal />`,
+    '%C': html`
+      <${AreaField}
+        key="city"
+        form=${form}
+        name="city"
+        label=${t('City')}
+        autocomplete="address-level2"
+        listed=${[...cities.keys()]}
+        reset=${withoutListedCity}
+        ...${need(needsCity)}
+      />
+    `,
+    '%S': html`<${RegionField} key="region" form=${form} regions=${regions} reset=${withoutListedCity} isPostal />`,
     '%Z': Boolean(fields.includes('Z') || postal_code) && html`
       <${Text}
         key="postal"
