@@ -3,9 +3,9 @@
 use std::io;
 
 const OF_STOREFRONT: &[&str] =
-    &["buying.css", "look.css", "reviews.css", "shop.css", "shop.js", "shop.svg", "status.css"];
+    &["buying.css", "catalogue.css", "look.css", "reviews.css", "shop.css", "shop.js", "shop.svg", "status.css"];
 /// Files of the console that the storefront needs too.
-const SHARED: &[&str] = &["style/agora.css", "vendor/figtree.woff2"];
+const SHARED: &[&str] = &["style/agora.css", "style/widgets.css", "vendor/figtree.woff2"];
 /// The scripts of cart, checkout and account, and those of the console that they import.
 const MODULES: &[&str] = &[
     "storefront/buying",
@@ -26,6 +26,7 @@ const MODULES: &[&str] = &[
     "console/lib/regions.js",
     "console/lib/socket.js",
     "console/lib/ui.js",
+    "console/vendor/chinese-areas.js",
     "console/vendor/htm.js",
     "console/vendor/icons.js",
     "console/vendor/preact-hooks.js",

@@ -26,7 +26,7 @@ async function mount() {
 mount();
 
 /** Loads a module of `buying/`. @param {string} name */
-const loadModule = name => import(String(document.body.dataset.imports).replace('*', name));
+const loadModule = name => import(`/assets/${document.body.dataset.imports}/storefront/buying/${name}.js`);
 
 async function startGallery() {
   const strip = find('.slides:not([data-ready])');
@@ -127,10 +127,7 @@ async function show(address) {
     document.title = page.title;
     find('.language')?.replaceWith(find('.language', page) ?? '');
     find('#news').textContent = main.dataset.news;
-    // "Back" leads to the previous page, if a live link of a theme has left it.
-    const isNewPage = new URL(address, location.href).pathname !== location.pathname;
-    history[isNewPage ? 'pushState' : 'replaceState'](null, '', address);
-    if (isNewPage) countVisit();
+    history.replaceState(null, '', address);
     shown = location.pathname + location.search;
   } catch {
     if (!signal.aborted) location.assign(address);
@@ -139,7 +136,9 @@ async function show(address) {
 
 document.addEventListener('click', event => {
   const link = /** @type {any} */ (event.target).closest('a[data-live]');
-  if (!link || event.button || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
+  // Another page may need other style sheets.
+  if (link?.pathname !== location.pathname) return;
+  if (event.button || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
   event.preventDefault();
   show(link.href);
 });

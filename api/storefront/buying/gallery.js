@@ -81,5 +81,5 @@ export function start(strip) {
 
   const current = [...strip.children].findIndex(slide => slide.hasAttribute('data-current'));
   strip.toggleAttribute('data-ready', true);
-  turnTo(strip, current);
+  turnTo(strip, Math.max(0, current));
 }

@@ -21,7 +21,7 @@ static MODULES: &[EmbeddedFile] = include!(concat!(env!("OUT_DIR"), "/modules.rs
 
 static MODULES_BY_PATH: LazyLock<EmbeddedFiles> = LazyLock::new(|| by_path(MODULES));
 
-static MODULES_VERSION: LazyLock<String> = LazyLock::new(|| {
+pub static MODULES_VERSION: LazyLock<String> = LazyLock::new(|| {
     let mut hasher = blake3::Hasher::new();
     for module in MODULES {
         hasher.update(module.plain);

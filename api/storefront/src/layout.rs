@@ -211,7 +211,7 @@ fn body_attributes(visit: &Visit, shop: &ShopFrame) -> Variable {
     let locale = visit.texts.facts.region(&visit.offered.country).map(|region| &region.locale);
     let tag = html! {
         body data-currency=[shop.currency] data-locale=[locale] data-texts={ "v=" (visit.languages.version) }
-            data-imports=(assets::module_address("*"))
+            data-imports=(assets::MODULES_VERSION.as_str())
             data-typeface=[look.map(|look| look.typeface.as_str())]
             data-corners=[look.map(|look| look.corners.as_str())] data-tiles=[look.map(|look| look.tiles.as_str())]
             data-header=[look.map(|look| look.header_layout.as_str())];
@@ -273,7 +273,11 @@ fn meta(visit: &Visit, shop: &ShopFrame, head: &PageHead) -> Markup {
         }
         link rel="stylesheet" href=(assets::address("style/agora.css"));
         link rel="stylesheet" href=(assets::address("shop.css"));
-        @if let Some(sheet) = head.style_sheet { link rel="stylesheet" href=(assets::address(sheet)); }
+        @if head.path != "/" { link rel="stylesheet" href=(assets::address("catalogue.css")); }
+        @if let Some(sheet) = head.style_sheet {
+            link rel="stylesheet" href=(assets::address("style/widgets.css"));
+            link rel="stylesheet" href=(assets::address(sheet));
+        }
         @if let Some(look) = look {
             link rel="stylesheet" href=(assets::address("look.css"));
             link rel="stylesheet" href=(look.theme);
