@@ -274,7 +274,7 @@ test('a cart that an order has emptied links to it for an hour, in a second tab 
   await see('Pay within');
   const { pathname } = new URL(page.url());
 
-  await other.getByLabel('E-mail').fill(newEmail());
+  await other.getByLabel('E-mail', { exact: true }).fill(newEmail());
   await other.keyboard.press('Tab');
   await other.getByRole('link', { name: 'View order' }).click();
   await other.getByText('Pay within').waitFor();
