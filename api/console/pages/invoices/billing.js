@@ -75,7 +75,10 @@ function InvoiceFields({ field, at, delivery }) {
       <${Text} ...${field(`${at}company`, t('Company'))} />
       <${Text} ...${field(`${at}vat_id`, t('VAT ID'))} />
     </div>
-    <${Check} ...${address} onInput=${(/** @type {boolean} */ on) => address.onInput(on ? { ...delivery } : null)} />
+    <${Check}
+      ...${address}
+      onInput=${(/** @type {boolean} */ on) => address.onInput(on ? { ...delivery, company: undefined } : null)}
+    />
     ${address.value && html`<${AddressFields} hasCompany=${false} field=${field} at=${`${at}address`} />`}
   `;
 }
