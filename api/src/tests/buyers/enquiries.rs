@@ -88,3 +88,21 @@ async fn a_sender_without_an_account_is_erased_through_a_new_customer() {
     bench.write(post(&format!("/api/v2/customers/{id}/erase"), json!({}))).await.expect(202);
     bench.until(PATH, |page| page["data"] == json!([])).await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn support_reads_an_enquiry_but_not_its_address() {
+    let bench = Bench::start().await;
+    turn_on(&bench).await;
+    bench.send(enquiry("Tea?")).await.expect(202);
+    let (_, password) = bench.staff("bob@example.com", "SUPPORT").await;
+    let (token, _) = bench.sign_in("bob@example.com", &password).await;
+
+    let one = format!("{PATH}/{}", text(&open_ones(&bench).await[0]["id"]));
+    for path in [PATH, one.as_str()] {
+        let shown = bench.send(with(get(path), &token)).await.expect(200).to_string();
+        assert!(shown.contains("Tea?") && !shown.contains("ada@"), "{shown}");
+    }
+
+    let events = bench.until("/api/v2/changes?types=buyers.enquiry.created", |page| page["data"][0].is_object()).await;
+    assert!(!events.to_string().contains("ada@"), "{events}");
+}

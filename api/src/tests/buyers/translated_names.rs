@@ -15,7 +15,7 @@ fn in_chinese(ask: Ask) -> Ask {
 }
 
 fn names_in(bill: &Value) -> Value {
-    json!([bill["shipping_method"]["name"], bill["promotions"][0]["name"]])
+    json!([bill["shipping_method"]["name"], bill["promotion_names"]["TEN"]])
 }
 
 // OFFLINE-GmbH/oc-mall-plugin#714, smartstore/SmartStoreNET#1055, shopware/shopware#718
