@@ -132,6 +132,12 @@ pub struct WordIndex {
     outdated: usize,
 }
 
+/// A Korean syllable counts twice, because it is made of at least two letters.
+fn is_found_loosely(word: &str) -> bool {
+    let syllables = word.chars().filter(|letter| ('가'..='힣').contains(letter)).count();
+    word.chars().count() + syllables >= LOOSE_WORD_CHARS_MIN
+}
+
 fn is_word(term: &str) -> bool {
     term.chars().all(|letter| Script::of(letter) == Some(Script::Letters))
 }
@@ -274,10 +280,10 @@ impl WordIndex {
         }
         let mut forms = other_forms(term);
         forms.iter().for_each(|form| count(self.references(form), IN_DESCRIPTION, OTHER_FORM));
-        if span.kind == SpanKind::Joined || term.chars().count() < LOOSE_WORD_CHARS_MIN {
+        if span.kind == SpanKind::Joined || !is_found_loosely(term) {
             return;
         }
-        forms.retain(|form| form.chars().count() >= LOOSE_WORD_CHARS_MIN);
+        forms.retain(|form| is_found_loosely(form));
         forms.push(term.to_owned());
         for (word, references) in &self.words {
             if forms.iter().any(|form| word.len() >= form.len() + HEAD_BYTES_MIN && word.ends_with(form.as_str())) {
@@ -328,6 +334,23 @@ mod tests {
             assert_eq!(has(&index, "later"), [IN_LABEL * WHOLE, 0]);
         }
         assert!(index.references("later").len() <= 128);
+    }
+
+    /// saleor/saleor#17393, PrestaShop/PrestaShop#1101
+    #[test]
+    fn korean_and_polish_words_are_found_as_buyers_type_them() {
+        let mut index = WordIndex::default();
+        index.add_text(0, "아토더마 수분크림 120ml", IN_TITLE);
+        index.add_text(1, "Szydełko", IN_TITLE);
+
+        for (text, expected) in [
+            ("아토더마 ", [IN_TITLE * WHOLE, 0]),
+            ("크림", [IN_TITLE * COMPOUND, 0]),
+            ("림", [0, 0]),
+            ("szydel", [0, IN_TITLE * BEGINNING]),
+        ] {
+            assert_eq!(index.points(&SearchPhrase::parse(text).unwrap(), false, 2), expected, "{text}");
+        }
     }
 
     #[test]
