@@ -21,6 +21,7 @@ const SYMBOLS: &[(&str, &str)] = &[
     ("MXN", "$"),
     ("NZD", "NZ$"),
     ("PHP", "₱"),
+    ("PLN", "zł"),
     ("SGD", "S$"),
     ("THB", "฿"),
     ("TWD", "NT$"),
@@ -49,7 +50,7 @@ pub fn price_text(price: Money, of_shop: Option<Currency>, formats: AmountFormat
     let symbol = symbol.filter(|_| Some(price.currency) == of_shop).map(|(_, symbol)| *symbol);
     let unit = symbol.unwrap_or(price.currency.as_str());
     match formats.symbol {
-        SymbolPlace::Before if symbol.is_some() => format!("{sign}{unit}{number}"),
+        SymbolPlace::Before if !unit.ends_with(char::is_alphabetic) => format!("{sign}{unit}{number}"),
         SymbolPlace::Before | SymbolPlace::BeforeWithSpace => format!("{sign}{unit}\u{a0}{number}"),
         SymbolPlace::After => format!("{sign}{number}\u{a0}{unit}"),
     }
@@ -76,6 +77,24 @@ mod tests {
             let currency = code.parse::<Currency>().unwrap();
             let formats = agora_texts::install().get(ShopLanguage::of_country(country)).facts.amounts(country);
             assert_eq!(price_text(Money::new(minor, currency), Some(currency), formats), expected);
+        }
+    }
+
+    /// magento/magento2#8198 and #12527, RubyMoney/money#317
+    #[test]
+    fn a_symbol_has_the_place_and_the_space_of_the_language() {
+        for (tag, country, code, expected) in [
+            ("pl", "PL", "PLN", "1234,50\u{a0}zł"),
+            ("en", "PL", "PLN", "zł\u{a0}1,234.50"),
+            ("it", "CH", "CHF", "CHF\u{a0}1'234.50"),
+            ("nl", "NL", "EUR", "€\u{a0}1.234,50"),
+            ("pt-PT", "BR", "BRL", "R$\u{a0}1.234,50"),
+            ("ko", "KR", "KRW", "₩123,450"),
+            ("zh-TW", "TW", "TWD", "NT$1,234.50"),
+        ] {
+            let currency = code.parse::<Currency>().unwrap();
+            let formats = agora_texts::install().get(ShopLanguage::parse(tag).unwrap()).facts.amounts(country);
+            assert_eq!(price_text(Money::new(123_450, currency), Some(currency), formats), expected);
         }
     }
 
