@@ -3,7 +3,7 @@
 // keyboard, and their text can be copied.
 
 import { useResource } from '../lib/api.js';
-import { home, major, minor, money, number } from '../lib/format.js';
+import { home, major, minor, money, number, withLocalPoint } from '../lib/format.js';
 import { colon, t } from '../lib/i18n.js';
 import { useKeys } from '../lib/keys.js';
 import { href, restoredScroll, route, setQuery } from '../lib/router.js';
@@ -473,7 +473,7 @@ function FilterChip({ filter }) {
               data-size="s"
               type=${filter.type === 'date' ? 'date' : 'text'}
               inputmode=${filter.type === 'date' ? undefined : 'decimal'}
-              value=${isMoney && query[name] ? major(amount(query[name])) : (query[name] ?? '')}
+              value=${isMoney && query[name] ? withLocalPoint(major(amount(query[name]))) : (query[name] ?? '')}
               onChange=${(/** @type {any} */ event) =>
                 change({ [name]: isMoney ? minor(event.target.value, home.value) : event.target.value })
               }

@@ -2,7 +2,7 @@
 
 import { isTemporary, send, useResource } from '../lib/api.js';
 import { rejection } from '../lib/faults.js';
-import { major, money, split } from '../lib/format.js';
+import { major, money, split, withLocalPoint } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { isOnline } from '../lib/payments.js';
 import { beforeLeaving, go, route } from '../lib/router.js';
@@ -152,8 +152,8 @@ function Draft({ restock }) {
                         <${Minor}
                           unseen
                           currency=${price.currency}
-                          placeholder=${major(
-                            quote?.lines.find(line => line.sku_id === sku_id && !line.fields)?.unit_price ?? price,
+                          placeholder=${withLocalPoint(
+                            major(quote?.lines.find(line => line.sku_id === sku_id && !line.fields)?.unit_price ?? price),
                           )}
                           ...${field(`prices/${sku_id}`, t('Price of {name}', { name }))}
                         />
