@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { before, test } from 'node:test';
 import { assertAccessible, dialog, open, page, PHONE, signIn, visit } from './browser.mjs';
-import { button, expectFailures, fill, press, see } from './buyer.mjs';
+import { add, button, expectFailures, fill, press, product, see } from './buyer.mjs';
 import { api, home, signInApi } from './shop.mjs';
 import { factsOf } from '../lib/language-facts.js';
 
@@ -178,6 +178,33 @@ test('the German console fits a phone, and has its manual and decimal commas', a
   await page.getByPlaceholder('0,00').first().waitFor();
   await press('Hilfe');
   await see('Ein Produkt mit Varianten anlegen');
+});
+
+test('a small phone shows all the prescribed words of the order button', async context => {
+  const { further_languages = null } = await api('GET', '/settings');
+  context.after(() => api('PATCH', '/settings', { further_languages }, { 'if-match': '*' }));
+  await api('PATCH', '/settings', { further_languages: ['en', 'nl'] }, { 'if-match': '*' });
+
+  await visit({ viewport: { width: 320, height: 640 } }, '');
+  await add(await product());
+  await page.goto(`${home}/checkout?lang=nl`);
+
+  const order = button('Bestelling met betalingsverplichting');
+  const hidden = await order.evaluate(one => [one.scrollWidth - one.clientWidth, one.scrollHeight - one.clientHeight]);
+  assert.deepEqual(hidden, [0, 0]);
+});
+
+// craftcms/commerce#442, magento/magento2#6889 and #21650
+test('an amount in a German field is read as it was written, and thousands are never cents', async () => {
+  await visit({ locale: 'de-DE' });
+  await button('Anmelden').first().waitFor();
+
+  const results = await page.evaluate(async () => {
+    const { major, minor, withLocalPoint } = await import('/console/lib/format.js');
+    const shown = withLocalPoint(major({ amount: 105_095, currency: 'EUR' }));
+    return [shown, minor(shown, 'EUR'), minor('1.050', 'EUR')];
+  });
+  assert.deepEqual(results, ['1050,95', 105_095, undefined]);
 });
 
 test('the cart works in English if its texts cannot be loaded', async () => {

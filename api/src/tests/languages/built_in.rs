@@ -37,6 +37,17 @@ async fn a_language_that_older_nodes_lack_is_neither_proposed_nor_offered() {
     bench.write(offer(&["it"])).await.expect(400);
 }
 
+/// medusajs/medusa#15346, saleor/saleor-storefront#157
+#[tokio::test(flavor = "multi_thread")]
+async fn a_product_with_a_korean_title_has_a_page() {
+    let bench = Bench::start().await;
+    bench.write(offer(&["ko"])).await.expect(200);
+
+    let tea = product(&bench, "Tea", &[(1_250, 10)], json!({"title": "녹차"})).await;
+    assert_eq!(tea["slug"], "녹차");
+    assert_has(&html(&bench, "/p/%EB%85%B9%EC%B0%A8?lang=ko").await, &["녹차", "장바구니"]);
+}
+
 /// Articles 8 (2) and 11a of Directive 2011/83/EU
 #[test]
 fn buttons_name_the_obligation_to_pay_and_the_withdrawal() {
@@ -51,6 +62,16 @@ fn buttons_name_the_obligation_to_pay_and_the_withdrawal() {
         assert_eq!(language.text(TextArea::Storefront, "Place order"), order);
         assert_eq!(language.text(TextArea::Storefront, "Confirm withdrawal from the contract"), withdrawal);
     }
+
+    for (tag, link) in [
+        ("it", "Recedere dal contratto qui"),
+        ("nl", "Hier de overeenkomst herroepen"),
+        ("pl", "Odstąp od umowy tutaj"),
+        ("pt-PT", "Retrate-se do contrato aqui"),
+    ] {
+        let language = agora_texts::install().get(ShopLanguage::parse(tag).unwrap());
+        assert_eq!(language.text(TextArea::Storefront, "Withdraw from contract here"), link);
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -64,7 +85,7 @@ async fn an_upload_from_before_its_language_was_built_in_applies_until_it_is_rem
     let translation = put(&format!("/translations/{}/pl", text(&tea["id"])), json!({"name": "Herbata"}));
     bench.write(offer(&["pl"])).await.expect(200);
     bench.write(translation).await.expect(200);
-    assert_has(&html(&bench, "/p/tea?lang=pl").await, &["Herbata", "Wózek", "Dodaj do koszyka"]);
+    assert_has(&html(&bench, "/p/tea?lang=pl").await, &["Herbata", "Wózek", "Szukaj"]);
 
     bench.write(remove("pl")).await.expect(200);
     assert_has(&html(&bench, "/p/tea?lang=pl").await, &["Herbata", "Koszyk"]);

@@ -133,6 +133,17 @@ fn every_default_is_a_valid_template_and_every_variable_has_a_value() {
     }
 }
 
+/// PrestaShop/PrestaShop#16847 and #17182: subjects had entities for the letters of the shop's name.
+#[test]
+fn a_subject_keeps_the_letters_of_the_shops_name_in_every_language() {
+    let shop = SendingShop { name: "Żółć & L'tè 녹차".to_owned(), ..shop() };
+    for language in install().ids() {
+        let template = default_template(Scene::PasswordReset, Medium::Email, language).unwrap();
+        let mail = render_template(&template, &shop, &sample(Scene::PasswordReset, language, &shop));
+        assert_has(&mail.subject, &[shop.name.as_str()]);
+    }
+}
+
 /// woocommerce/woocommerce#31586, #20567 and #8012: subjects and plain texts had entities of HTML.
 #[test]
 fn values_are_escaped_only_in_html() {
