@@ -19,6 +19,8 @@ const HIDDEN_KEY = 'agora.checklist';
 /** Without these, nobody can buy. The other required steps are duties of the country. */
 const OF_A_SALE = ['PRODUCT', 'PAYMENT', 'SHIPPING'];
 
+const isLoopback = (/** @type {string} */ url) => ['localhost', '127.0.0.1', '[::1]'].includes(new URL(url).hostname);
+
 /** @param {List['missing_pages']} roles */
 function missingPages(roles) {
   const names = roleNames();
@@ -140,6 +142,7 @@ export default function Checklist({ isNew }) {
           <${Tool} kind="quiet" icon="x" label=${t('Hide the checklist')} onClick=${hide} />
         `
       }>
+      ${isSelling && isLoopback(location.origin) && html`<${LocalOnly} />`}
       ${isNew && !isSelling && html`
         <div class="card-part line" data-wrap>
           <p class="small dim">${t('Logo, e-mail, invoices and legal duties fit into one form. Add your products first.')}</p>
@@ -166,6 +169,20 @@ export default function Checklist({ isNew }) {
       </details>
       ${obstacles.includes('OPEN') && html`<${LastStep} ...${{ isBlocked, hasOpenDuties }} lacksPages=${list.missing_pages.length > 0} />`}
     <//>
+  `;
+}
+
+/** Staff may use a tunnel to a public shop, so its public address decides. */
+function LocalOnly() {
+  const settings = useResource('/settings').data;
+  if (!settings || !isLoopback(settings.public_url ?? location.origin)) return null;
+
+  return html`
+    <p class="card-part small">
+      ${t('Buyers can’t reach this computer’s address. To go public, run this on a server with your domain:')}
+      <br />
+      <code>sudo agora service install --domain shop.example</code>
+    </p>
   `;
 }
 
