@@ -15,25 +15,25 @@ import { actions, obstacleText, stepText, triggers } from './automations/words.j
 
 /** @param {import('../types').ListedAutomation} one */
 const row = one => html`
-  <li class="card-part line" key=${one.id}>
-    <div>
+  <li class="card-part" key=${one.id}>
+    <div class="line">
       <a class="strong" href=${href(`/automations/${one.id}`)}>
         ${one.name}
       </a>
-      <p class="small dim">
-        ${[triggers()[one.trigger], one.condition && actions().CHECK.name, ...one.steps.map(stepText)].filter(Boolean).join(' → ')}
-      </p>
-      ${one.obstacle && html`<p class="small bad">${obstacleText(one)}</p>`}
+      <span class="push">
+        ${one.obstacle ? html`
+          <${Badge} tone="warn" glyph="alert">
+            ${t('Needs attention')}
+          <//>
+        ` : html`
+          <${RuleBadge} of=${one} />
+        `}
+      </span>
     </div>
-    <span class="push">
-      ${one.obstacle ? html`
-        <${Badge} tone="warn" glyph="alert">
-          ${t('Needs attention')}
-        <//>
-      ` : html`
-        <${RuleBadge} of=${one} />
-      `}
-    </span>
+    <p class="small dim">
+      ${[triggers()[one.trigger], one.condition && actions().CHECK.name, ...one.steps.map(stepText)].filter(Boolean).join(' → ')}
+    </p>
+    ${one.obstacle && html`<p class="small bad">${obstacleText(one)}</p>`}
   </li>
 `;
 

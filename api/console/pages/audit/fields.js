@@ -402,6 +402,8 @@ export const otherFields = () => ({
   report_scope: t('Reports limited to'),
   agent_ids: t('Agents'),
   reset_by_program: t('Password reset by a program'),
+  matched_category_ids: t('Included by its condition'),
+  product_order: t('Order of the products'),
   paused_variants: t('Paused variants'),
   pay_no: t('Payment'),
   payable: t('Buyer pays'),

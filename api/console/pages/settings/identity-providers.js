@@ -98,7 +98,7 @@ function DeleteProvider({ provider: { id, name, version, for_customers }, onClos
             'Some customers have no other way to sign in. They need an e-mail address in their profile, and the shop must send e-mails.',
           )}
         />
-        <div class="line" data-wrap>
+        <div class="stack" data-gap="s">
           ${dependent.map(one => html`
             <${DependentCustomer} key=${one} id=${one} />
           `)}
