@@ -38,6 +38,17 @@ pub(crate) struct SkuItem {
     pub(crate) facts: Arc<ArticleFacts>,
     pub(crate) goods: Arc<GoodsFacts>,
     pub(crate) extra_delivery_days: u16,
+    /// The time of [`Product::next_matches`], and the item with these categories.
+    pub(crate) next: Option<(i64, Arc<SkuItem>)>,
+}
+
+impl SkuItem {
+    pub(crate) fn at(self, time_ms: i64) -> Self {
+        match &self.next {
+            Some((from_ms, next)) if *from_ms <= time_ms => Self::clone(next),
+            _ => self,
+        }
+    }
 }
 
 #[derive(Default)]
@@ -95,7 +106,7 @@ impl SkuItems {
         let view = open()?;
         let product = view.borrow().product_with(sku)?;
         let found = match &product {
-            Some((id, product)) => items_of(product, &view.borrow().categories_of(*id, product)?),
+            Some((id, product)) => read_items(view.borrow(), *id, product)?,
             None => vec![(sku, SkuItem { goods: GoodsFacts::without_product(sku), ..SkuItem::default() })],
         };
         if found.iter().any(|(_, item)| item.facts.handling != Handling::default()) {
@@ -163,6 +174,17 @@ impl KnownItems {
     }
 }
 
+fn read_items(view: &ReadView, id: Uid, product: &Product) -> Result<Vec<(SkuId, SkuItem)>> {
+    let mut items = items_of(product, &view.categories_of(id, product)?);
+    let Some(from_ms) = product.next_matches.as_ref().map(|next| next.at.ms()) else { return Ok(items) };
+
+    let later = items_of(product, &view.with_ancestors(&product.categories_at(from_ms))?);
+    for ((_, item), (_, next)) in items.iter_mut().zip(later) {
+        item.next = Some((from_ms, Arc::new(next)));
+    }
+    Ok(items)
+}
+
 /// Returns the items of all SKUs of a product.
 fn items_of(product: &Product, categories: &[Uid]) -> Vec<(SkuId, SkuItem)> {
     let goods = GoodsFacts::of_variants(product, categories.to_vec());
@@ -177,7 +199,7 @@ fn items_of(product: &Product, categories: &[Uid]) -> Vec<(SkuId, SkuItem)> {
             handling: variant.handling(),
         };
         let extra_delivery_days = product.extra_delivery_days.filter(|_| variant.needs_shipping()).unwrap_or(0);
-        (variant.sku_id, SkuItem { picture, facts: Arc::new(facts), goods, extra_delivery_days })
+        (variant.sku_id, SkuItem { picture, facts: Arc::new(facts), goods, extra_delivery_days, next: None })
     });
     items.collect()
 }

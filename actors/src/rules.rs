@@ -16,7 +16,7 @@ use agora_domain::{
     agents::{AgentSettings, CommissionSettings},
     automations::Automation,
     buyers::CustomerLevels,
-    catalogue::PriceList,
+    catalogue::{Category, PriceList},
     document::{DocumentBody, ListKey},
     fields::{OwnField, OwnFields},
     fulfilment::CarrierCode,
@@ -36,7 +36,10 @@ use agora_domain::{
 use agora_storage::{Result, rows::Rows};
 use parking_lot::Mutex;
 
-use crate::{conditions::ShopConditions, read::ReadView};
+use crate::{
+    conditions::{ParsedCategories, ShopConditions},
+    read::ReadView,
+};
 
 /// Maximum number of changed rules that are noted. With more, all rules are read again.
 const CHANGED_MAX: usize = 1_024;
@@ -86,6 +89,8 @@ pub struct ShopRules {
     checkout_rules: BTreeMap<Uid, Arc<CheckoutRule>>,
     pub automations: BTreeMap<Uid, Arc<Automation>>,
     pub conditions: Arc<ShopConditions>,
+    /// Shared by all versions of the rules, so that changing a category does not stop orders.
+    pub categories: Arc<ParsedCategories>,
     pub policies: Arc<SkuPolicies>,
     pub checkout: CheckoutSettings,
     pub opening: OpeningSettings,
@@ -157,6 +162,7 @@ pub(crate) struct AppliedRules {
     parsed: Mutex<Option<ParsedRules>>,
     changes: Mutex<RuleChanges>,
     languages_index: AtomicU64,
+    categories: Arc<ParsedCategories>,
 }
 
 struct ParsedRules {
@@ -182,6 +188,11 @@ impl AppliedRules {
 
     /// Notes the rules that the entry `index` has changed. Called when it is in the rows.
     pub(crate) fn applied(&self, index: u64, changes: &[Change]) {
+        let kinds = [Category::KIND.number, OwnField::KIND.number];
+        if changes.iter().any(|change| matches!(change, Change::Document(_, event) if kinds.contains(&event.kind()))) {
+            self.categories.forget(index);
+        }
+
         let rules = changes.iter().filter_map(|change| match change {
             Change::Document(id, event) if is_rule(event.kind()) => Some(*id),
             _ => None,
@@ -200,6 +211,7 @@ impl AppliedRules {
     /// Notes that all rows were replaced by those at `index`, for example by a snapshot.
     pub(crate) fn replaced(&self, index: u64) {
         self.note(index, None);
+        self.categories.forget(index);
         self.languages_index.store(index, Ordering::Release);
     }
 
@@ -230,7 +242,7 @@ impl AppliedRules {
         }
         let view = ReadView::of(rows)?;
         let before = parsed.as_ref().map(|parsed| parsed.rules.as_ref()).zip(changes.ids.as_ref());
-        let rules = Arc::new(RuleLoader { view: &view, before }.all(&self.defaults)?);
+        let rules = Arc::new(RuleLoader { view: &view, before }.all(&self.defaults, Arc::clone(&self.categories))?);
         // While a snapshot is installed, the caller may still have the rows that it replaces.
         if view.index() >= changes.index {
             *parsed = Some(ParsedRules { rules: Arc::clone(&rules), changes: changes.count });
@@ -250,7 +262,7 @@ struct RuleLoader<'a> {
 }
 
 impl RuleLoader<'_> {
-    fn all(&self, defaults: &GeneralSettings) -> Result<ShopRules> {
+    fn all(&self, defaults: &GeneralSettings, categories: Arc<ParsedCategories>) -> Result<ShopRules> {
         let general = self.only::<GeneralSettings>()?.or(defaults);
         let set = RuleSet {
             currency: general.currency.unwrap_or(Currency::CNY),
@@ -276,6 +288,7 @@ impl RuleLoader<'_> {
             .with_automated(automations.values().flat_map(|automation| automation.conditions()));
         Ok(ShopRules {
             conditions: Arc::new(conditions),
+            categories,
             automations,
             fields,
             checkout_rules,

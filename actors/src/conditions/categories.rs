@@ -3,20 +3,21 @@
 //! A product stores the result, so lists, promotions and reports agree without evaluating anything.
 //! A condition sees only the categories that a product names, so none depends on another.
 
+use std::sync::Arc;
+
 use agora_domain::{
     Currency, Money, SkuId, Uid,
-    catalogue::{CONDITIONAL_CATEGORIES_MAX, Category, CompareAtKind, Product, ProductVariant, VariantSale},
+    catalogue::{Category, CompareAtKind, Product, ProductVariant, ScheduledMatches, VariantSale},
     document::DocumentId,
-    id::PrefixedId,
     time::DAY_MS,
 };
 use agora_storage::Result;
 
 use super::{
-    compiled::parse_stored,
     expression::{Datum, Doubt, Evaluated, Expression},
     goods::GoodsFacts,
-    variables::{ConditionPlace, ConditionVariable, VariableSource, stored_variables},
+    parsed_categories::ConditionList,
+    variables::{ConditionVariable, VariableSource},
 };
 use crate::{ReadView, ShopRules};
 
@@ -25,7 +26,7 @@ pub struct CategoryConditions<'a> {
     rows: &'a ReadView,
     rules: &'a ShopRules,
     now_ms: i64,
-    all: Vec<(DocumentId<Category>, Expression)>,
+    all: ConditionList,
 }
 
 /// The prices and sales of a transaction that the rows do not have yet.
@@ -49,15 +50,7 @@ impl<'a> CategoryConditions<'a> {
     /// # Errors
     /// Storage errors.
     pub fn read(rows: &'a ReadView, rules: &'a ShopRules, now_ms: i64) -> Result<Self> {
-        let mut variables = None;
-        let mut all = Vec::new();
-        for id in rows.document_ids::<Category>(Category::CONDITIONAL, None, false).take(CONDITIONAL_CATEGORIES_MAX) {
-            let id = id?;
-            let Some(source) = rows.content::<Category>(id.uid())?.and_then(|one| one.condition) else { continue };
-            let known = variables.get_or_insert_with(|| stored_variables(&rules.fields));
-            all.push((id, parse_stored(&source, ConditionPlace::Category, known)));
-        }
-        Ok(Self { rows, rules, now_ms, all })
+        Ok(Self { rows, rules, now_ms, all: rules.categories.get(rows)? })
     }
 
     fn names(&self, source: VariableSource) -> bool {
@@ -73,11 +66,43 @@ impl<'a> CategoryConditions<'a> {
         self.names(VariableSource::Age).then(|| (self.now_ms / DAY_MS + 1) * DAY_MS)
     }
 
-    /// Returns the [`Product::matched_category_ids`]. One variant must match the whole condition.
+    /// Sets the present and the next matches of a product, and returns whether it had others.
     ///
     /// # Errors
     /// Storage errors.
-    pub fn matched(&self, id: Uid, product: &Product, new: &VariantPrices<'_>) -> Result<Vec<DocumentId<Category>>> {
+    pub fn update(&self, id: Uid, product: &mut Product, new: &VariantPrices<'_>) -> Result<bool> {
+        let present = self.matched(id, product, new)?;
+        let next = self.next_matches(id, product, new)?.filter(|next| next.category_ids != present);
+        let was_outdated = product.matched_category_ids != present || product.next_matches != next;
+
+        product.matched_category_ids = present;
+        product.next_matches = next;
+        Ok(was_outdated)
+    }
+
+    fn next_matches(&self, id: Uid, product: &Product, new: &VariantPrices<'_>) -> Result<Option<ScheduledMatches>> {
+        if !self.reads_prices() {
+            return Ok(None);
+        }
+
+        let sales = product.variants.iter().filter_map(|variant| self.sale(variant.sku_id, new));
+        let times = sales.flat_map(|sale| [sale.starts_at, sale.ends_at]).flatten();
+        let Some(at) = times.filter(|time| time.ms() > self.now_ms).min() else { return Ok(None) };
+
+        let then = Self { now_ms: at.ms(), all: Arc::clone(&self.all), ..*self };
+        Ok(Some(ScheduledMatches { at, category_ids: then.matched(id, product, new)? }))
+    }
+
+    /// Returns the sale that is running or has not begun.
+    fn sale(&self, sku: SkuId, new: &VariantPrices<'_>) -> Option<VariantSale> {
+        match new.sales.iter().find(|(id, _)| *id == sku) {
+            Some((_, sale)) => sale.filter(|sale| sale.ends_at.is_none_or(|end| end.ms() > self.now_ms)),
+            None => VariantSale::of(&self.rules.pricing.set().price_lists, sku, self.now_ms),
+        }
+    }
+
+    /// One variant must match the whole condition.
+    fn matched(&self, id: Uid, product: &Product, new: &VariantPrices<'_>) -> Result<Vec<DocumentId<Category>>> {
         if self.all.is_empty() {
             return Ok(Vec::new());
         }
@@ -108,12 +133,8 @@ impl<'a> CategoryConditions<'a> {
             None => self.rows.sku(sku)?.map(|stored| stored.terms.price),
         };
         let Some(own) = own else { return Ok((None, false)) };
-        let sale = match new.sales.iter().find(|(id, _)| *id == sku) {
-            Some((_, sale)) => *sale,
-            None => VariantSale::of(&self.rules.pricing.set().price_lists, sku, self.now_ms),
-        };
 
-        let running = sale.filter(|sale| sale.starts_at.is_none_or(|start| start.ms() <= self.now_ms));
+        let running = self.sale(sku, new).filter(|sale| sale.starts_at.is_none_or(|start| start.ms() <= self.now_ms));
         let price = running.map(|sale| sale.price).filter(|price| price.minor < own.minor).unwrap_or(own);
         let prior_minor =
             variant.compare_at_minor.filter(|_| variant.compare_at_kind != Some(CompareAtKind::Recommended));

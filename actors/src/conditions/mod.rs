@@ -11,6 +11,7 @@ mod categories;
 mod compiled;
 mod expression;
 mod goods;
+mod parsed_categories;
 mod parser;
 mod spelling;
 #[cfg(test)]
@@ -22,6 +23,7 @@ pub use self::{
     compiled::ShopConditions,
     expression::Expression,
     goods::GoodsFacts,
+    parsed_categories::ParsedCategories,
     parser::ExpressionFault,
     spelling::{closest, edit_distance},
     variables::{ConditionPlace, ConditionVariable, DatumType, VariableGroup, condition_variables, stored_variables},

@@ -2,8 +2,8 @@
 
 use agora_domain::{
     SkuId, Uid,
-    catalogue::{Category, Product, RequestedSku, SkuOfVariant, Translation, VariantSale},
-    document::{DocumentBody, DocumentId, DocumentList, DocumentOperation, DocumentRequest},
+    catalogue::{Product, RequestedSku, SkuOfVariant, Translation, VariantSale},
+    document::{DocumentBody, DocumentList, DocumentOperation, DocumentRequest},
 };
 
 use crate::{
@@ -18,13 +18,13 @@ use crate::{
 };
 
 /// Holds no category: if a condition changes meanwhile, a job saves the product again.
-pub(super) fn matched(
+pub(super) fn set_matches(
     checkout: &Checkout<'_>,
     id: Uid,
-    product: &Product,
+    product: &mut Product,
     skus: &[SkuOfVariant],
     sales: &[(SkuId, Option<VariantSale>)],
-) -> FlowResult<Vec<DocumentId<Category>>> {
+) -> FlowResult<()> {
     let own = skus.iter().filter_map(|sku| match &sku.requested {
         RequestedSku::Existing { price, .. } => price.map(|price| (sku.id, price)),
         RequestedSku::New { price, .. } => Some((sku.id, *price)),
@@ -33,7 +33,8 @@ pub(super) fn matched(
 
     let rows = ReadView::of(checkout.rows.as_ref())?;
     let rules = checkout.applied_rules()?;
-    Ok(CategoryConditions::read(&rows, &rules, checkout.now_ms)?.matched(id, product, &prices)?)
+    CategoryConditions::read(&rows, &rules, checkout.now_ms)?.update(id, product, &prices)?;
+    Ok(())
 }
 
 pub(super) async fn remove(checkout: &Checkout<'_>, request: &DocumentRequest) -> FlowResult<Decided> {

@@ -109,7 +109,7 @@ pub(super) async fn change(
     };
     let (mut after, skus) = fields.apply(restored.as_ref().or(before.as_ref()), || SkuId(new_id()));
     let sales = changed_sales(checkout, &sales, &skus)?;
-    after.matched_category_ids = categories::matched(checkout, id, &after, &skus, &sales)?;
+    categories::set_matches(checkout, id, &mut after, &skus, &sales)?;
     let has_new_slug = after.slug.is_empty();
     if has_new_slug {
         after.slug = free_slug(checkout, &after.title, id)?;

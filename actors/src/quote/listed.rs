@@ -120,7 +120,11 @@ impl GuestPricing {
     /// # Errors
     /// Storage errors.
     pub fn categories(&self, rows: &ReadView, product: &Product) -> Result<Vec<Uid>> {
-        if self.prices().has_promotions() { rows.with_ancestors(&product.all_categories()) } else { Ok(Vec::new()) }
+        if self.prices().has_promotions() {
+            rows.with_ancestors(&product.categories_at(self.now_ms))
+        } else {
+            Ok(Vec::new())
+        }
     }
 
     /// `categories` are those of the product, with all above them. Most variants need no row.

@@ -142,6 +142,10 @@ pub(crate) fn quote(
     network: Option<Uid>,
     is_restock: bool,
 ) -> Result<Quote, QuoteError> {
+    let item = |sku| supply.item(sku).map(|item| item.at(options.now_ms));
+    let timed = Supply::new(supply.view, supply.rules, supply.own, &item);
+    let supply = &timed.answering(supply.answer);
+
     let simulation = options.simulation.as_ref();
     let without_lists;
     let rules = match simulation.and_then(|simulation| simulation.rules.as_ref()) {

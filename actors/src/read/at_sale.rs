@@ -93,8 +93,11 @@ impl ReadView {
     /// Returns the categories that the product of a SKU had after an entry, and all above them.
     pub(super) fn categories_as_of(&self, sku: SkuId, index: u64) -> Result<Vec<Uid>> {
         let product = self.product_of(sku)?.map_or(Ok(None), |id| self.known_as_of::<Product>(id.uid(), index))?;
+        let Some(product) = product else { return Ok(Vec::new()) };
+        let time_ms = if product.next_matches.is_some() { self.time_at(index)? } else { None };
+
         let mut all = Vec::new();
-        for category in product.into_iter().flat_map(|product| product.all_categories()) {
+        for category in product.categories_at(time_ms.unwrap_or(0)) {
             let mut next = Some(category.uid());
             while let Some(id) = next.filter(|id| !all.contains(id)) {
                 all.push(id);

@@ -4,16 +4,16 @@
 //! campaign. Its products are those that name it, and those that match its condition.
 
 use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::{picture::ProductPicture, product::Product};
+use super::picture::ProductPicture;
 use crate::{
     document::{
         AUDIT_LEVEL, CodedRefusal, DOCUMENTS_LEVEL, DocumentBody, DocumentId, DocumentKind, DocumentList,
         DocumentReference, Due, ListKey, ListLimit, TERMS_LEVEL,
     },
     fields::FieldValues,
-    id::{PrefixedId, Uid},
+    id::{PrefixedId, Uid, as_text, id_pattern},
     people::{AuditTopic, Permission},
     time::Timestamp,
 };
@@ -75,7 +75,39 @@ pub struct Category {
     pub condition: Option<String>,
     /// The products that its page shows first, as far as they are in it. The others follow, newest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub product_order: Vec<DocumentId<Product>>,
+    pub product_order: Vec<SortedProductId>,
+}
+
+/// The id of a product. Products depend on categories, so this module cannot name their type.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, JsonSchema)]
+#[schemars(inline, description = "", with = "String", extend("pattern" = id_pattern(Self::PREFIX)))]
+pub struct SortedProductId(Uid);
+
+impl From<Uid> for SortedProductId {
+    fn from(uid: Uid) -> Self {
+        Self(uid)
+    }
+}
+
+impl PrefixedId for SortedProductId {
+    const PREFIX: &'static str = "prd_";
+    const KIND: &'static str = "product";
+
+    fn uid(self) -> Uid {
+        self.0
+    }
+}
+
+impl Serialize for SortedProductId {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(&format_args!("{}{}", Self::PREFIX, self.0))
+    }
+}
+
+impl<'de> Deserialize<'de> for SortedProductId {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        as_text::deserialize(deserializer)
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

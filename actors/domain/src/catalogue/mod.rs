@@ -22,7 +22,7 @@ mod variant_sale;
 pub use bulk_change::{BULK_PRODUCTS_MAX, BulkAction, BulkChange, BulkFailure, BulkResults, BulkStatus};
 pub use category::{
     CONDITIONAL_CATEGORIES_MAX, Category, CategoryAction, CategoryStatus, ORDERED_PRODUCTS_MAX, SCHEDULE_MAX,
-    ScheduledStatus,
+    ScheduledStatus, SortedProductId,
 };
 pub use handling::{Handling, UNLIMITED_UNITS};
 pub use import::{
@@ -41,8 +41,8 @@ pub use price_list::{
 pub use product::{
     ATTRIBUTES_MAX, CompareAtKind, DESCRIPTION_CHARS_MAX, DescriptionFormat, OPTIONS_MAX, PICTURES_MAX,
     PRODUCT_BYTES_MAX, PRODUCT_CATEGORIES_MAX, PRODUCT_OLD_SKUS, PRODUCT_OLD_SLUGS, PRODUCT_SKUS, Product,
-    ProductAction, ProductStatus, ProductVariant, SEO_DESCRIPTION_CHARS_MAX, TAGS_MAX, UNLISTED_SKUS, VARIANTS_MAX,
-    WARNINGS_CHARS_MAX, WithdrawalException,
+    ProductAction, ProductStatus, ProductVariant, SEO_DESCRIPTION_CHARS_MAX, ScheduledMatches, TAGS_MAX, UNLISTED_SKUS,
+    VARIANTS_MAX, WARNINGS_CHARS_MAX, WithdrawalException,
 };
 pub use product_edit::{EDITED_TAGS_MAX, PriceFormula, ProductEdit, SaleFormula};
 pub use product_gap::ProductGap;

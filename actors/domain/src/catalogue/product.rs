@@ -25,6 +25,7 @@ use crate::{
     id::{PrefixedId, SkuId, as_text},
     markdown::{RenderedText, render},
     people::{AuditTopic, Permission},
+    time::Timestamp,
 };
 
 /// The realm of [`crate::Claim`]s that name the product of each SKU, by the id of the SKU.
@@ -224,6 +225,9 @@ pub struct Product {
     /// The further categories that it is in because it matches their `condition`. The shop sets them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub matched_category_ids: Vec<DocumentId<Category>>,
+    /// Set by the shop if the next start or end of a sale changes `matched_category_ids`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub next_matches: Option<ScheduledMatches>,
     pub tags: Vec<String>,
     /// Properties that all variants share, such as `Origin`.
     pub attributes: BTreeMap<String, String>,
@@ -268,6 +272,16 @@ pub struct Product {
     pub fields: FieldValues,
 }
 
+/// The categories whose conditions a product will match.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ScheduledMatches {
+    /// The time from which promotions use them.
+    pub at: Timestamp,
+    /// They replace the product's `matched_category_ids`.
+    pub category_ids: Vec<DocumentId<Category>>,
+}
+
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ProductAction {
@@ -281,12 +295,20 @@ pub enum ProductAction {
 impl Product {
     /// The list of the hidden products, which are also in all their other lists.
     pub const HIDDEN: ListKey = ListKey { list: HIDDEN_LIST, value: 0 };
-    /// The list of the products that have [`Self::matched_category_ids`].
+    /// The list of the products that have [`Self::matched_category_ids`] or [`Self::next_matches`].
     pub const MATCHED: ListKey = ListKey { list: MATCHED_LIST, value: 0 };
 
     /// Returns the categories that it names, and then those that it matches.
     pub fn all_categories(&self) -> Vec<DocumentId<Category>> {
         self.category_ids.iter().chain(&self.matched_category_ids).copied().collect()
+    }
+
+    /// Returns the categories that decide its price, which must not wait until it is saved again.
+    pub fn categories_at(&self, time_ms: i64) -> Vec<DocumentId<Category>> {
+        match self.next_matches.as_ref().filter(|next| next.at.ms() <= time_ms) {
+            Some(next) => self.category_ids.iter().chain(&next.category_ids).copied().collect(),
+            None => self.all_categories(),
+        }
     }
 
     /// Returns the product without its texts and pictures. Any other field may change what a buyer
@@ -371,6 +393,7 @@ impl DocumentBody for Product {
             ("variants/content", TERMS_LEVEL),
             ("variants/content_base", TERMS_LEVEL),
             ("matched_category_ids", TERMS_LEVEL),
+            ("next_matches", TERMS_LEVEL),
             ("fields", TERMS_LEVEL),
             ("variants/fields", TERMS_LEVEL),
         ],
@@ -398,7 +421,7 @@ impl DocumentBody for Product {
         }
         // Matches are not in the list for all statuses, which prevents the removal of a category.
         keys.extend(self.matched_category_ids.iter().map(|id| Self::listed(Some(self.status), Some(*id))));
-        keys.extend((!self.matched_category_ids.is_empty()).then_some(Self::MATCHED));
+        keys.extend((!self.matched_category_ids.is_empty() || self.next_matches.is_some()).then_some(Self::MATCHED));
         keys.extend(self.hidden.then_some(Self::HIDDEN));
         keys.extend(self.manufacturer_id.map(|id| ListKey { list: PRODUCTS_BY_MANUFACTURER, value: id.uid().0 }));
         keys

@@ -122,6 +122,37 @@ async fn matches_follow_prices_sales_and_age() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_promotion_excludes_a_reduced_product_from_the_first_to_the_last_moment_of_its_sale() {
+    let (world, clock) = shiftable_world();
+    let bench = Bench::in_world(ApiConfig::default(), world).await;
+    let reduced = filled_by(&bench, "line.variant.is_reduced").await;
+    let tenth =
+        json!({"code": "TENTH", "type": "PERCENT", "off_bps": 1_000, "scope": {"except_category_ids": [reduced]}});
+    create(&bench, "/api/v2/promotions", tenth).await;
+
+    let start_ms = bench.state.shop.wall_ms() + DAY_MS;
+    let end_ms = start_ms + 2 * DAY_MS;
+    let sale =
+        json!({"price": money(600), "starts_at": Timestamp::from_ms(start_ms), "ends_at": Timestamp::from_ms(end_ms)});
+    let variants = json!({"variants": [{"code": "CUP", "price": money(1_000), "sale": sale}]});
+    let sku = text(&product(&bench, "Cup", &[], variants).await["variants"][0]["sku_id"]);
+
+    // A simulation prices a later time, for which the job has not saved the product.
+    let total_at = async |time_ms: i64| {
+        let cart = json!({"items": items(&[(sku.as_str(), 1)]), "at": Timestamp::from_ms(time_ms)});
+        let quote = bench.send(post("/api/v2/promotions/simulate", cart)).await.expect(200);
+        quote["totals"]["grand_total"]["amount"].clone()
+    };
+    assert_eq!(total_at(start_ms - 1).await, 900);
+    assert_eq!(total_at(start_ms).await, 600);
+
+    clock.leap(&bench, 2 * DAY_MS).await;
+    lists_agree(&bench, &reduced, &["Cup"]).await;
+    assert_eq!(total_at(end_ms - 1).await, 600);
+    assert_eq!(total_at(end_ms).await, 900);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn each_category_has_its_own_order_on_all_pages() {
     let bench = Bench::start().await;
     let tea = category(&bench, "Tea", None, "ACTIVE").await;

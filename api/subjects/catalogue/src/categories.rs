@@ -31,7 +31,7 @@ use agora_domain::{
     Command, Document, Uid,
     catalogue::{
         CONDITIONAL_CATEGORIES_MAX, Category, CategoryAction, CategoryStatus, DESCRIPTION_CHARS_MAX,
-        ORDERED_PRODUCTS_MAX, Product, SCHEDULE_MAX, ScheduledStatus,
+        ORDERED_PRODUCTS_MAX, Product, SCHEDULE_MAX, ScheduledStatus, SortedProductId,
     },
     command::NAME_CHARS_MAX,
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
@@ -265,9 +265,9 @@ async fn check_condition(call: &Call, id: Option<CategoryId>, source: Option<Str
 }
 
 /// A product that is named twice keeps its first place.
-fn distinct(ids: Vec<DocumentId<Product>>) -> Vec<DocumentId<Product>> {
+fn distinct(ids: Vec<DocumentId<Product>>) -> Vec<SortedProductId> {
     let mut seen = BTreeSet::new();
-    ids.into_iter().filter(|id| seen.insert(id.uid())).collect()
+    ids.into_iter().map(PrefixedId::uid).filter(|id| seen.insert(*id)).map(SortedProductId::from).collect()
 }
 
 /// Checks scheduled changes and sorts them by time.

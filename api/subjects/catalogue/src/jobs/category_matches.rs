@@ -86,10 +86,14 @@ impl MatchSearch {
     fn step(&mut self, shop: &Shop, now_ms: i64) -> ApiResult<Vec<Uid>> {
         let rows = shop.read_local()?;
         let rules = shop.rules()?;
-        let conditions = CategoryConditions::read(&rows, &rules, now_ms)?;
 
         // A pass is never restarted, so it finishes although the conditions keep changing.
         let begins = self.pass.is_none() && self.due_ms.is_some_and(|due_ms| due_ms <= now_ms);
+        if begins {
+            // The feed can show a change before apply has reported it.
+            rules.categories.forget(rows.index());
+        }
+        let conditions = CategoryConditions::read(&rows, &rules, now_ms)?;
         if begins {
             self.due_ms = conditions.next_ageing_ms();
         }
@@ -119,8 +123,8 @@ impl MatchSearch {
         let pacer = Pacer::new(shop);
         let mut outdated = Vec::new();
         for id in ids {
-            let Some(product) = rows.content::<Product>(id)? else { continue };
-            if conditions.matched(id, &product, &VariantPrices::default())? != product.matched_category_ids {
+            let Some(mut product) = rows.content::<Product>(id)? else { continue };
+            if conditions.update(id, &mut product, &VariantPrices::default())? {
                 outdated.push(id);
             }
             pacer.rest();

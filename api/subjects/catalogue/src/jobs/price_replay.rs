@@ -256,7 +256,7 @@ impl PriceReplay {
     ) -> ApiResult<()> {
         let Some(product) = content_then::<Product>(past, id)? else { return Ok(()) };
         let mut categories = Vec::new();
-        for own in &product.all_categories() {
+        for own in &product.categories_at(self.cursor.time_ms) {
             let mut next = Some(own.uid());
             while let Some(id) = next.filter(|id| !categories.contains(id)) {
                 categories.push(id);

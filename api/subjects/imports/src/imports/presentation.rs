@@ -6,10 +6,10 @@ use agora_api_base::response::problem::ApiResult;
 use agora_api_catalogue::translations::checked;
 use agora_domain::{
     Command, Uid,
-    catalogue::{Category, ORDERED_PRODUCTS_MAX, Product, Translation},
+    catalogue::{Category, ORDERED_PRODUCTS_MAX, Product, SortedProductId, Translation},
     check::Check,
     command::NAME_CHARS_MAX,
-    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
+    document::{DocumentBody, DocumentOperation, DocumentRequest},
 };
 use agora_files::{Catalogue, ImportedCategory, ImportedTranslation, RowIssue, pictures_in_cells};
 use serde_json::{Value, json};
@@ -111,9 +111,9 @@ fn plan_condition(
 }
 
 fn plan_order(view: &ReadView, id: Uid, slugs: &[String]) -> ApiResult<Result<StepPlan, RowIssue>> {
-    let mut order: Vec<DocumentId<Product>> = Vec::new();
+    let mut order = Vec::new();
     for slug in slugs.iter().take(ORDERED_PRODUCTS_MAX) {
-        let product = view.document_by_code::<Product>(slug)?.map(|document| DocumentId::from(document.id));
+        let product = view.document_by_code::<Product>(slug)?.map(|document| SortedProductId::from(document.id));
         let product = product.filter(|product| !order.contains(product));
         order.extend(product);
     }

@@ -8,7 +8,7 @@ use agora_domain::Uid;
 use serde_json::{Map, Value};
 
 /// The fields of a product that its flow computes.
-const DERIVED: [&str; 2] = ["paused_variants", "matched_category_ids"];
+const DERIVED: [&str; 3] = ["paused_variants", "matched_category_ids", "next_matches"];
 /// The fields that identify an item of a list.
 const IDENTIFYING: [&str; 4] = ["id", "sku_id", "min_quantity", "hash"];
 /// The list whose items have their meaning from their position.
