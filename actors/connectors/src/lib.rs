@@ -38,7 +38,7 @@ mod x509;
 
 pub use accounts::{connect, key_faults, key_fields};
 pub use address_scope::AddressScope;
-pub use alipay::{ALIPAY_URL, AlipayApp, AlipayUser};
+pub use alipay::{ALIPAY_URL, AlipayApp, AlipayUser, alipay_expiry_ms};
 pub use app_client::{AppClient, read_answer};
 pub use app_statement::{AppStatement, AppStatementRequest};
 pub use callback::{CallbackRefusal, ProviderNotice, callback_reply};

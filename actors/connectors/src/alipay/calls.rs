@@ -311,6 +311,10 @@ impl PaymentProvider for Alipay {
     fn check_keys(&self, now_ms: i64) -> ProviderCall<'_, ()> {
         Box::pin(async move { self.find_trade("KEYCHECK", now_ms).await.map(drop) })
     }
+
+    fn keys_expire_ms(&self) -> Option<i64> {
+        self.keys.expires_ms
+    }
 }
 
 /// Alipay gives refunds no id of its own.

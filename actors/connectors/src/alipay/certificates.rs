@@ -36,6 +36,11 @@ pub fn first_certificate(text: &str) -> Option<RsaCertificate> {
     RsaCertificate::parse_all(text)?.into_iter().next()
 }
 
+/// Returns the time at which the first of Alipay's and the application's certificate expires. Plain keys have none.
+pub fn alipay_expiry_ms(files: [Option<&str>; 2]) -> Option<i64> {
+    files.into_iter().flatten().filter_map(first_certificate).map(|certificate| certificate.expires_ms).min()
+}
+
 fn root_numbers(text: &str) -> Option<String> {
     let roots = RsaCertificate::parse_mixed(text);
     let numbers = roots.iter().map(number).collect::<Option<Vec<_>>>()?;

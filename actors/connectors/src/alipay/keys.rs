@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use percent_encoding::percent_decode;
 
 use super::{
-    certificates::{first_certificate, read_parameters},
+    certificates::{alipay_expiry_ms, first_certificate, read_parameters},
     messages::AlipayFields,
 };
 use crate::{
@@ -24,6 +24,7 @@ pub struct AlipayKeys {
     pub alipay_key: RsaVerifier,
     /// Parameters of every request. Empty unless the application is in certificate mode.
     pub certificate_numbers: Vec<(&'static str, String)>,
+    pub expires_ms: Option<i64>,
     private_key: RsaSigner,
 }
 
@@ -54,6 +55,7 @@ impl AlipayKeys {
             seller_id: seller_id.unwrap_or_default(),
             alipay_key,
             certificate_numbers,
+            expires_ms: alipay_expiry_ms([reader.text("alipay_public_key"), reader.text("app_certificate")]),
             private_key,
         })
     }

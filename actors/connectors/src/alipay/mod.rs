@@ -8,5 +8,6 @@ mod messages;
 
 pub use app::{AlipayApp, AlipayUser};
 pub use calls::{ALIPAY_URL, Alipay};
+pub use certificates::alipay_expiry_ms;
 pub use keys::AlipayKeys;
 pub use messages::is_user_id;

@@ -128,6 +128,12 @@ async fn payments_sign_ins_and_messages_follow_a_change_to_certificates() {
     buy(&shop, &enter(&shop, "ada.2").await.expect(200), &shop.sku("TEA", 1_000, 1).await).await;
     shop.write(test_message()).await.expect(200);
 
+    let metrics = String::from_utf8(shop.send(get("/metrics")).await.body.to_vec()).unwrap();
+    for provider in ["alipay", "alipay_mini_program"] {
+        let line = format!("agora_provider_keys_expiry_timestamp_seconds{{provider=\"{provider}\"}} 4070908800");
+        assert!(metrics.contains(&line), "{line}");
+    }
+
     shop.fake.remove_quirk(Quirk::Certificates);
     configure(&shop, app(&shop, MINI_PROGRAM)).await.expect(200);
     enter(&shop, "ada.3").await.expect(200);

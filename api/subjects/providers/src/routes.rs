@@ -19,9 +19,10 @@ use agora_api_base::{
         schema::one_of,
         time::Time,
     },
+    shared::wechat_apps::sign_in_settings,
     state::ApiState,
 };
-use agora_connectors::ProviderError;
+use agora_connectors::{ProviderError, alipay_expiry_ms};
 use agora_domain::{
     Command, Document,
     document::{AUDIT_LEVEL, DocumentId, DocumentOperation, DocumentRequest, ListKey},
@@ -307,5 +308,11 @@ pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
         if let Some(Time(at_ms)) = account.keys_expire_at {
             page.sample(EXPIRY, labels, at_ms / 1_000);
         }
+    }
+
+    if let Some(app) = sign_in_settings(&view).ok().and_then(|settings| settings.alipay_app)
+        && let Some(at_ms) = alipay_expiry_ms([Some(app.alipay_public_key.as_str()), app.app_certificate.as_deref()])
+    {
+        page.sample(EXPIRY, "provider=\"alipay_mini_program\"", at_ms / 1_000);
     }
 }
