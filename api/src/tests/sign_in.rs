@@ -264,9 +264,10 @@ async fn every_role_may_do_what_the_table_says_and_nothing_else() {
             // Without a body or an idempotency key, no write gets further than its permission.
             let got = bench.send(with(ask(endpoint.method.clone(), &path), token)).await;
             let may = role.permissions().has(required) || endpoint.rules.admits(role.permissions());
-            // The addresses in a PDF cannot be masked.
+            // The addresses in a PDF or a mailing list cannot be masked.
             let sees_buyers = *role != Role::Support && role.permissions().has(Permission::CustomersRead);
-            let may = may && (sees_buyers || !path.ends_with("/invoice-pdfs"));
+            let is_unmasked = path.ends_with("/invoice-pdfs") || path.ends_with("/exports/subscribers");
+            let may = may && (sees_buyers || !is_unmasked);
             assert_eq!(got.status != 403, may, "{} {path} as {}: {}", endpoint.method, role.as_str(), got.status);
             refused += u32::from(!may);
         }

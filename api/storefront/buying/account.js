@@ -122,6 +122,8 @@ function Profile() {
     value: consents[name] ?? customer.value[name],
     onInput: (/** @type {boolean} */ value) => setConsents({ ...consents, [name]: value }),
   });
+  const isUnproven = hasNewsletter() && !customer.value.email_verified;
+  const mailHelp = isUnproven ? t('To end a subscription, use the link in the newsletter.') : undefined;
   const password = useForm({});
   const { email, needs_password } = customer.value;
   const [done, setDone] = useState('');
@@ -148,7 +150,7 @@ function Profile() {
       <${Text} label=${t('Name')} autocomplete="name" required ...${details.field('name')} />
       <${Text} label=${t('Phone')} type="tel" autocomplete="tel" ...${details.field('phone')} />
       ${inputs}
-      ${email && html`<${Check} label=${t('Send me offers by e-mail')} ...${consent('accepts_marketing')} />`}
+      ${email && html`<${Check} label=${t('Send me offers by e-mail')} help=${mailHelp} ...${consent('accepts_marketing')} />`}
       <${Check} label=${t('Send me offers by SMS')} ...${consent('accepts_sms_marketing')} />
       <${Failure} of=${details.problem} />
       ${done === 'sent' && html`<${Notice} text=${t('If you are not subscribed yet, open the link in our e-mail to confirm.')} />`}

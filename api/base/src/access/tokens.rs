@@ -12,6 +12,7 @@ use agora_domain::{OrderId, Uid, time::DAY_MS};
 use crate::{
     keyring::{KeyUse, Keyring},
     request::seal::{number, open, seal},
+    vault::KeyVault,
 };
 
 /// Lifetime of an access token, in seconds.
@@ -225,6 +226,21 @@ impl TokenKeys {
     pub fn linked_id(&self, purpose: &str, token: &str) -> Option<Uid> {
         let bytes = self.keyring.verify(|key| open(&key.secret(purpose, 0), token))?;
         Some(Uid(u128::from_be_bytes(bytes.try_into().ok()?)))
+    }
+
+    /// Returns the token of a link that names an e-mail address. It is encrypted, because logs keep links.
+    pub fn address_token(&self, purpose: &str, email: &str) -> String {
+        let mut text = Some(email.to_owned());
+        KeyVault::new(&self.keyring).conceal(&mut text);
+        seal(&self.secret(purpose, 0), text.unwrap_or_default().into_bytes())
+    }
+
+    /// Returns the address in a [`Self::address_token`], also after its key was retired.
+    pub fn linked_address(&self, purpose: &str, token: &str) -> Option<String> {
+        let bytes = self.keyring.verify(|key| open(&key.secret(purpose, 0), token))?;
+        let mut text = String::from_utf8(bytes).ok();
+        KeyVault::new(&self.keyring).reveal(&mut text);
+        text
     }
 
     /// Returns a keyed hash that survives every change of the keyring. It must not give access,

@@ -195,3 +195,49 @@ async fn the_export_has_imported_and_verified_customers_who_have_agreed() {
     shop.bench.send(one_click(&text(&rows[0]["unsubscribe_url"]))).await.expect(202);
     assert_eq!(column(&shop.export("").await, "email"), json!([ADA]));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_stranger_who_registers_with_the_address_of_a_subscriber_cannot_unsubscribe_it() {
+    let shop = MailingShop::start().await;
+    let (bo, _) = Shopper::customer(&shop.bench, "bo@example.com").await;
+    shop.subscribe("bo@example.com").await;
+    shop.subscribe(ADA).await;
+    let (stranger, id) = Shopper::customer(&shop.bench, ADA).await;
+    let decline = |path: &str| change(path, json!({"accepts_marketing": false}));
+
+    for customer in [bo, stranger] {
+        customer.send(decline("/api/v2/me/profile")).await.expect(200);
+    }
+    assert_eq!(column(&shop.export("").await, "email"), json!([ADA]));
+
+    shop.bench.write(decline(&format!("/api/v2/customers/{id}"))).await.expect(200);
+    assert_eq!(shop.export("").await, json!([]));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_link_stops_the_address_that_it_was_sent_to_after_the_customer_has_got_another() {
+    let shop = MailingShop::start().await;
+    import_customers(&shop.bench, "Ada,L,ada@example.com,yes,0,0\n").await;
+    let url = text(&shop.export("").await[0]["unsubscribe_url"]);
+    let path = format!("/api/v2/customers/{}/email", text(&shop.list("customers").await[0]["id"]));
+    shop.bench.write(post(&path, json!({"email": "new@example.com"}))).await.expect(200);
+
+    shop.bench.send(one_click(&format!("{url}x"))).await.problem(410, "LINK_EXPIRED");
+    shop.bench.send(one_click(&url)).await.expect(202);
+    assert_eq!(column(&shop.export("&declined=1").await, "email"), json!([ADA]));
+    assert_eq!(column(&shop.export("").await, "email"), json!(["new@example.com"]));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn support_sees_neither_the_address_nor_the_proof() {
+    let shop = MailingShop::start().await;
+    shop.subscribe("bo@example.com").await;
+    let (_, password) = shop.bench.staff(ADA, "SUPPORT").await;
+    let login = post("/api/v2/auth/login", json!({"email": ADA, "password": password})).without("authorization");
+    let support = text(&shop.bench.send(login).await.expect(200)["access_token"]);
+
+    let listed = shop.bench.send(with(get(SUBSCRIBERS), &support)).await.expect(200);
+    check_fields(&listed["data"][0], json!({"status": "SUBSCRIBED", "proof": null}));
+    assert!(!listed.to_string().contains("bo@example.com"));
+    shop.bench.send(with(get("/api/v2/exports/subscribers"), &support)).await.problem(403, "FORBIDDEN");
+}

@@ -64,10 +64,11 @@ fn consent_of(view: &ReadView, buyer: AccountId, medium: Medium) -> ApiResult<Op
     };
 
     let consent = MailConsent::of(view, email)?;
-    if consent.is_declined() || consent.is_confirmed() {
-        return Ok(Some(consent.is_confirmed()));
+    if consent.is_declined() || customer.accepts_marketing == Some(false) {
+        return Ok(Some(false));
     }
-    Ok(customer.accepts_marketing.filter(|accepts| !accepts || customer.is_known_to_shop() || customer.is_guest()))
+    let has_agreed = customer.accepts_marketing.is_some() && (customer.is_known_to_shop() || customer.is_guest());
+    Ok((has_agreed || consent.is_confirmed()).then_some(true))
 }
 
 /// Whether a message offers a coupon through a medium in which its buyer has declined marketing.

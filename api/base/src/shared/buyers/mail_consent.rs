@@ -1,6 +1,6 @@
 //! Whether an e-mail address may get offers, by its subscriber and its accounts.
 //!
-//! Invariant: a refusal in any of them counts. Only the reader of the mailbox can end an unsubscription.
+//! Invariant: only the reader of the mailbox can end an unsubscription.
 
 use agora_actors::{Consistency, OrderFilter, ReadView, Written};
 use agora_domain::{
@@ -45,15 +45,6 @@ impl MailConsent {
         Ok(consent)
     }
 
-    /// Returns `None` if the [holder](Self::holder) was erased.
-    pub fn of_holder(view: &ReadView, id: Uid) -> ApiResult<Option<Self>> {
-        let email = match view.content::<Customer>(id)? {
-            Some(customer) => customer.email,
-            None => view.content::<Subscriber>(id)?.map(|subscriber| subscriber.email),
-        };
-        email.map(|email| Self::of(view, &email)).transpose()
-    }
-
     pub fn language(&self) -> Option<ShopLanguage> {
         let of_subscriber = self.subscriber.as_ref().and_then(|(_, subscriber)| subscriber.language);
         self.accounts.iter().find_map(|account| account.language).or(of_subscriber)
@@ -61,7 +52,15 @@ impl MailConsent {
 
     pub fn is_declined(&self) -> bool {
         self.subscriber.as_ref().is_some_and(|(_, subscriber)| subscriber.status == SubscriberStatus::Unsubscribed)
-            || self.accounts.iter().any(|account| account.accepts_marketing == Some(false))
+            || self.accounts.iter().any(|account| account.accepts_marketing == Some(false) && self.heeds(account))
+    }
+
+    /// Anybody can register with a subscriber's address. An older account shows the subscription as its own
+    /// consent, so it must be able to withdraw it.
+    fn heeds(&self, account: &Customer) -> bool {
+        let created_ms = account.account_id.0.time_ms();
+        let is_older = self.subscriber.as_ref().is_none_or(|(document, _)| created_ms < document.updated_ms);
+        is_older || account.is_known_to_shop() || account.is_guest()
     }
 
     pub fn is_subscribed(&self) -> bool {
@@ -72,12 +71,6 @@ impl MailConsent {
     pub fn is_confirmed(&self) -> bool {
         let has_agreed = |account: &Customer| account.email_verified && account.accepts_marketing == Some(true);
         !self.is_declined() && (self.subscriber.is_some() || self.accounts.iter().any(has_agreed))
-    }
-
-    /// Returns the id of a document that has the address, so that a link need not contain it.
-    pub fn holder(&self) -> Option<Uid> {
-        let subscriber = self.subscriber.as_ref().map(|(document, _)| document.id);
-        subscriber.or(self.accounts.first().map(|account| account.account_id.0))
     }
 
     /// Returns the first orders with this address since a time, the oldest first.
@@ -143,11 +136,12 @@ pub async fn follow_refusal(call: &Call, account: AccountId, written: &Written) 
 
     let follow = async {
         let view = read(&call.api, Consistency::Local, Some(written.index)).await?;
-        let Some(email) = view.content::<Customer>(account.0)?.and_then(|customer| customer.email) else {
-            return Ok(());
-        };
+        let declining = view.content::<Customer>(account.0)?.filter(|one| one.accepts_marketing == Some(false));
+        let Some(email) = declining.and_then(|customer| customer.email) else { return Ok(()) };
+
         let consent = MailConsent::of(&view, &email)?;
-        if consent.subscriber.is_some() && consent.is_declined() {
+        let is_by_shop = call.caller.person().ok() != Some(account.0);
+        if consent.subscriber.is_some() && (is_by_shop || consent.is_declined()) {
             consent.unsubscribe(call).await?;
         }
         ApiResult::Ok(())

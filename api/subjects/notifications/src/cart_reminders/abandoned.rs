@@ -21,7 +21,10 @@ impl AbandonedCart {
             return Ok(None);
         }
         let email = match cart.account() {
-            Some(account) => view.content::<Customer>(account.0)?.and_then(|customer| customer.email),
+            Some(account) => {
+                let owner = view.content::<Customer>(account.0)?;
+                owner.filter(|owner| owner.accepts_marketing != Some(false)).and_then(|owner| owner.email)
+            }
             None => cart.email.clone(),
         };
         let Some(email) = email else { return Ok(None) };

@@ -74,7 +74,7 @@ async fn export(call: Call) -> ApiResult<Reply> {
                 && let Some(source) = source_of(&consent)
             {
                 reader.count_buyer(id);
-                let url = origin.as_deref().map(|origin| StopLink::new(&api, id).url(origin));
+                let url = origin.as_deref().map(|origin| StopLink::new(&api, &consent.email).url(origin));
                 file.row(&cells(view, consent, source, url.unwrap_or_default())?)?;
             }
         }
@@ -85,8 +85,16 @@ async fn export(call: Call) -> ApiResult<Reply> {
 
 /// Up to three documents have the same address, and only one is its holder.
 fn consent_held_by(view: &ReadView, id: Uid) -> ApiResult<Option<MailConsent>> {
-    let consent = MailConsent::of_holder(view, id)?;
-    Ok(consent.filter(|consent| consent.holder() == Some(id)))
+    let email = match view.content::<Customer>(id)? {
+        Some(customer) => customer.email,
+        None => view.content::<Subscriber>(id)?.map(|subscriber| subscriber.email),
+    };
+    let Some(email) = email else { return Ok(None) };
+
+    let consent = MailConsent::of(view, &email)?;
+    let subscriber = consent.subscriber.as_ref().map(|(document, _)| document.id);
+    let holder = subscriber.or(consent.accounts.first().map(|account| account.account_id.0));
+    Ok((holder == Some(id)).then_some(consent))
 }
 
 /// Anybody can register with an address and agree, so that alone does not count. Only staff agree for a guest.

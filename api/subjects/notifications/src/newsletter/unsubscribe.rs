@@ -1,7 +1,7 @@
 //! The link that stops all offers to an address. It never expires. Mail programs post to it (RFC 8058),
 //! while `GET` only leads to a page, because scanners open links.
 
-use agora_actors::{Consistency, ReadView};
+use agora_actors::Consistency;
 use agora_api_base::{
     access::{auth::Access, identity::read},
     endpoint::{Call, Endpoint},
@@ -13,7 +13,7 @@ use agora_api_base::{
     shared::buyers::mail_consent::MailConsent,
     state::ApiState,
 };
-use agora_domain::{Uid, shop::ShopLanguage};
+use agora_domain::shop::ShopLanguage;
 use serde_json::json;
 
 use crate::restock::unsubscribe::{UnsubscribePage, lead_to, parameter};
@@ -38,14 +38,8 @@ pub struct StopLink {
 }
 
 impl StopLink {
-    /// See [`MailConsent::holder`].
-    pub fn new(api: &ApiState, holder: Uid) -> Self {
-        Self { token: api.tokens.link_token(TOKEN_PURPOSE, holder) }
-    }
-
-    /// Returns `None` if neither a subscriber nor an account has the address.
-    pub fn of(api: &ApiState, view: &ReadView, email: &str) -> ApiResult<Option<Self>> {
-        Ok(MailConsent::of(view, email)?.holder().map(|holder| Self::new(api, holder)))
+    pub fn new(api: &ApiState, email: &str) -> Self {
+        Self { token: api.tokens.address_token(TOKEN_PURPOSE, email) }
     }
 
     pub fn page(&self, language: ShopLanguage) -> String {
@@ -57,21 +51,20 @@ impl StopLink {
     }
 }
 
-fn holder_in(call: &Call) -> ApiResult<Uid> {
-    let holder = call.api.tokens.linked_id(TOKEN_PURPOSE, call.query()?.get("token").unwrap_or_default());
-    holder.ok_or_else(|| Problem::new(Code::LinkExpired, "the link is not valid: use that of the latest e-mail"))
+fn address_in(call: &Call) -> ApiResult<String> {
+    let email = call.api.tokens.linked_address(TOKEN_PURPOSE, call.query()?.get("token").unwrap_or_default());
+    email.ok_or_else(|| Problem::new(Code::LinkExpired, "the link is not valid: use that of the latest e-mail"))
 }
 
 /// It is not counted as a write of its network, because one mail provider sends the clicks of many readers.
 async fn unsubscribe(call: Call) -> ApiResult<Reply> {
-    let holder = holder_in(&call)?;
+    let email = address_in(&call)?;
     let view = read(&call.api, Consistency::Linearizable, None).await?;
-    let erased = || Problem::new(Code::LinkExpired, "the shop has erased this address, and no longer exports it");
-    MailConsent::of_holder(&view, holder)?.ok_or_else(erased)?.unsubscribe(&call).await?;
+    MailConsent::of(&view, &email)?.unsubscribe(&call).await?;
     Ok(Reply::json(Success::Accepted, &json!({})))
 }
 
 async fn open(call: Call) -> ApiResult<Reply> {
-    let link = StopLink::new(&call.api, holder_in(&call)?);
+    let link = StopLink::new(&call.api, &address_in(&call)?);
     Ok(lead_to(format!("/account#unsubscribe={}", link.token)))
 }
