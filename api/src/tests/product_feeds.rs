@@ -6,6 +6,7 @@ use flate2::read::GzDecoder;
 
 use super::{
     console::load,
+    reconciliations::shiftable_world,
     rules::{create, delete, promotion},
     samples::{turned, two_colours},
     storefront::{page, product},
@@ -138,4 +139,59 @@ async fn a_feed_of_several_parts_is_whole_and_a_closed_shop_has_none() {
     let close = ask(Method::PATCH, "/api/v2/config/opening").json(&json!({"mode": "PASSWORD", "password": "tea"}));
     shop.bench.write(close.header("if-match", "*")).await.expect(200);
     assert_eq!(load(&shop.bench, Method::GET, &file, &[]).await.status, 403);
+}
+
+/// bluevisiontec/GoogleShoppingApi#38, woocommerce/woocommerce#7895: Google showed prices without tax.
+#[tokio::test(flavor = "multi_thread")]
+async fn net_prices_get_their_tax_in_the_feed_and_on_the_page_except_in_north_america() {
+    let shop = FeedingShop::start().await;
+    let configure = async |name: &str, body: Value| {
+        let request = ask(Method::PUT, &format!("/api/v2/config/{name}")).json(&body);
+        shop.bench.write(request.header("if-match", "*")).await.expect(200);
+    };
+    let tea = async || page(&load(&shop.bench, Method::GET, "/p/tea", &[]).await, 200);
+    shop.product("Tea", &[(1_050, 5)], json!({})).await;
+    create(&shop.bench, "/api/v2/promotions", promotion(json!({}))).await;
+    configure("trade", json!({"country": "DE", "prices_include_tax": false})).await;
+    configure("tax", json!({"classes": [{"code": "standard", "rates": [{"rate_ppm": 190_000}]}]})).await;
+    assert!(!tea().await.contains("incl. tax"));
+
+    let (_, file) = shop.feed(json!({"service": "GOOGLE"})).await;
+    assert!(tea().await.contains("11.25 incl. tax"));
+    for (country, is_included, regular, sale) in
+        [("DE", false, "12.50", "11.25"), ("DE", true, "10.50", "9.45"), ("US", false, "10.50", "9.45")]
+    {
+        configure("trade", json!({"country": country, "prices_include_tax": is_included})).await;
+        let xml = shop.fetch(&file).await;
+        assert_eq!(values(&xml, "price"), [format!("{regular} CNY")]);
+        assert_eq!(values(&xml, "sale_price"), [format!("{sale} CNY")]);
+        assert!(tea().await.contains(&format!(r#""price":"{sale}""#)));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn neither_one_network_nor_slow_clients_keep_a_service_from_its_feed() {
+    let (world, clock) = shiftable_world();
+    let bench = Bench::in_world(ApiConfig::default(), world).await;
+    let (_, id) = create(&bench, "/api/v2/product-feeds", json!({"service": "META"})).await;
+    let begin = async |host: u8| {
+        let request =
+            Request::get(format!("/product-feeds/{id}.xml")).extension(PeerAddress([203, 0, 113, host].into()));
+        bench.router.clone().oneshot(request.body(Body::empty()).unwrap()).await.unwrap()
+    };
+
+    let mut unread = Vec::new();
+    for host in [1; 16].into_iter().chain(2..=16) {
+        unread.push(begin(host).await);
+    }
+    assert_eq!(begin(17).await.status(), 503);
+    clock.skip(6_000);
+    assert_eq!(begin(17).await.status(), 200);
+
+    let mut whole = 0;
+    for response in unread {
+        assert_eq!(response.status(), 200);
+        whole += usize::from(response.into_body().collect().await.is_ok());
+    }
+    assert_eq!(whole, 15);
 }

@@ -599,6 +599,7 @@ fn product(visit: &Visit, shop: &ShopFrame, rows: &StoreRows, name: &str) -> Api
         reviews: reviews.as_ref(),
         rules: &rows.offers.rules,
         announces_stock: is_sold_out && rows.announces_stock()?,
+        gross_price: product_feeds::gross_prices::on_page(rows, product::chosen_variant(visit, &product))?,
         asked_fields: &buying::asked_fields(rows, product::chosen_variant(visit, &product))?,
     };
     Ok(page(product::product_page(visit, shop, &view)))

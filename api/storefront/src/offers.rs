@@ -13,7 +13,7 @@ use agora_api_base::{
 use agora_domain::{
     AccountId, Money, SkuId, Uid,
     catalogue::{CompareAtKind, ContentMeasure, ProductVariant},
-    pricing::{AppliedPromotion, BillPresale, FlashSale, Priced, PromotionStage, RejectionReason},
+    pricing::{AppliedPromotion, BillPresale, BillSettings, FlashSale, Priced, PromotionStage, RejectionReason},
     purchase::Purchase,
     quota::QuotaKey,
 };
@@ -38,6 +38,8 @@ pub struct ShownOffer {
     pub flash_sale: Option<(Uid, Arc<FlashSale>, u64)>,
     pub presale: Option<BillPresale>,
     pub is_before_tax: bool,
+    /// The rate in the shop's country in parts per million, and how it is applied.
+    pub tax: Option<(u32, BillSettings)>,
 }
 
 /// What the price of a variant is compared with.
@@ -155,6 +157,7 @@ impl ShownOffers {
             flash_sale: sale.transpose()?,
             presale: bill.presale,
             is_before_tax: !bill.settings.prices_include_tax,
+            tax: Some((line.tax_rate_ppm, bill.settings)),
             ..ShownOffer::default()
         };
         Ok(Some(offer))

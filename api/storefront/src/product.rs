@@ -6,6 +6,7 @@
 use agora_actors::ShopRules;
 use agora_api_base::response::price::price_text;
 use agora_domain::{
+    Money,
     fields::{FieldOwner, FieldType, FieldValues, OwnField},
     id::PrefixedId,
 };
@@ -37,6 +38,8 @@ pub struct ProductPageContent<'a> {
     /// Whether buyers can ask to be told when a variant is back.
     pub announces_stock: bool,
     pub asked_fields: &'a [&'a OwnField],
+    /// The price of the chosen variant in feeds, if they add tax.
+    pub gross_price: Option<Money>,
 }
 
 /// Returns the variant that the address names, or else the default one.
@@ -47,7 +50,8 @@ pub fn chosen_variant<'a>(visit: &Visit, product: &'a ShownProduct) -> Option<&'
 }
 
 pub fn product_page(visit: &Visit, shop: &ShopFrame, view: &ProductPageContent<'_>) -> (PageHead, Markup) {
-    let ProductPageContent { product, categories, related, reviews, rules, announces_stock, asked_fields } = *view;
+    let ProductPageContent { product, categories, related, reviews, rules, announces_stock, asked_fields, gross_price } =
+        *view;
     let content = &product.content;
     let chosen = chosen_variant(visit, product);
     let price = chosen.map(|variant| price_text(variant.price, shop.currency, visit.formats)).unwrap_or_default();
@@ -82,7 +86,7 @@ pub fn product_page(visit: &Visit, shop: &ShopFrame, view: &ProductPageContent<'
     };
     let variables = context! {
         product => shown,
-        variant => chosen.map(|variant| variant_value(visit, shop, variant, &of_variant)),
+        variant => chosen.map(|variant| variant_value(visit, shop, variant, gross_price, &of_variant)),
         breadcrumbs => category_links(visit, categories, None),
         tiles => shelf(visit, shop, related),
         stock => &stock,
@@ -96,7 +100,7 @@ pub fn product_page(visit: &Visit, shop: &ShopFrame, view: &ProductPageContent<'
     let main = shop.render(visit, "product.html", variables);
 
     let description = if text.plain.is_empty() { &content.title } else { &text.plain };
-    let mut subject = subject(visit, shop, product, &path, &text.plain);
+    let mut subject = subject(visit, shop, product, gross_price, &path, &text.plain);
     if let Some(reviews) = reviews {
         reviews.describe(visit, &mut subject);
     }
@@ -113,12 +117,21 @@ pub fn product_page(visit: &Visit, shop: &ShopFrame, view: &ProductPageContent<'
     (head, main)
 }
 
-fn variant_value(visit: &Visit, shop: &ShopFrame, variant: &ShownVariant, fields: &FieldValues) -> Variable {
+fn variant_value(
+    visit: &Visit,
+    shop: &ShopFrame,
+    variant: &ShownVariant,
+    gross: Option<Money>,
+    fields: &FieldValues,
+) -> Variable {
     let price = html! {
         p.price {
             (price_text(variant.price, shop.currency, visit.formats)) (regular_price(visit, shop, &variant.offer))
             (comparisons(visit, shop, variant.price, &variant.offer, variant.basis))
             (price_note(visit, shop, variant))
+            @if let Some(gross) = gross {
+                b.compared { (price_text(gross, shop.currency, visit.formats)) " " (visit.say("incl. tax")) }
+            }
         }
     };
     context! {
@@ -204,7 +217,14 @@ fn targets<'a>(variants: &'a [ShownVariant], chosen: &ShownVariant, option: usiz
 }
 
 /// The product for search engines, see <https://schema.org/Product>.
-fn subject(visit: &Visit, shop: &ShopFrame, product: &ShownProduct, path: &str, description: &str) -> Value {
+fn subject(
+    visit: &Visit,
+    shop: &ShopFrame,
+    product: &ShownProduct,
+    gross: Option<Money>,
+    path: &str,
+    description: &str,
+) -> Value {
     let content = &product.content;
     let pictures = content.media.iter().map(|one| visit.complete(&picture_path(&one.hash, 1_200), &[], None));
     let mut subject = json!({
@@ -217,8 +237,9 @@ fn subject(visit: &Visit, shop: &ShopFrame, product: &ShownProduct, path: &str, 
     });
 
     // Google compares the item of a feed with the offer on the page that it links to.
-    let named = chosen_variant(visit, product).filter(|one| one.is_for_sale && visit.parameter("sku").is_some());
-    let prices = named.map_or_else(|| product.prices(shop.currency), |variant| vec![variant.price]);
+    let is_of_feed = gross.is_some() || visit.parameter("sku").is_some();
+    let named = chosen_variant(visit, product).filter(|one| one.is_for_sale && is_of_feed);
+    let prices = named.map_or_else(|| product.prices(shop.currency), |variant| vec![gross.unwrap_or(variant.price)]);
     let shown = named.map_or_else(|| product.availability(), ShownVariant::availability);
     if let (Some(low), Some(high)) = (prices.first(), prices.last()) {
         let mut offers = json!({

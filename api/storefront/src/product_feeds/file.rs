@@ -8,13 +8,13 @@ use std::{
     io::{self, Write},
     mem,
     net::IpAddr,
+    sync::{Weak, atomic::Ordering},
 };
 
 use agora_api_base::{
     long_work::WorkTurn,
     response::problem::{ApiResult, Code, Problem},
     shared::settings::settings_in,
-    slots::{SlotPermit, WorkSlots},
     state::ApiState,
     web,
 };
@@ -27,14 +27,17 @@ use http::{
     header::{CACHE_CONTROL, CONTENT_ENCODING, CONTENT_TYPE},
 };
 
-use super::{items::FeedSource, kind::ProductFeed, values::element};
+use super::{
+    items::FeedSource,
+    kind::ProductFeed,
+    readers::{FeedClient, admit},
+    values::element,
+};
 use crate::{
     rows::{ProductId, StoreRows},
     visit::Visit,
 };
 
-/// Feeds that are sent at the same time. Each has one part in memory.
-const DOWNLOADS: WorkSlots = WorkSlots::new(16);
 const START: &str = r#"<?xml version="1.0" encoding="UTF-8"?>
 <rss version="2.0" xmlns:g="http://base.google.com/ns/1.0">
 <channel>
@@ -43,12 +46,11 @@ const END: &str = "</channel>\n</rss>\n";
 
 struct FeedDownload {
     source: FeedSource,
-    network: Option<IpAddr>,
+    reader: Weak<FeedClient>,
     /// The text before the first item, until it is sent.
     head: String,
     after: Option<ProductId>,
     encoder: Option<GzEncoder<Vec<u8>>>,
-    _slot: SlotPermit,
 }
 
 /// Some bytes, and the download unless they are its last.
@@ -61,8 +63,7 @@ pub async fn serve(api: &ApiState, visit: &Visit, name: &str, network: Option<Ip
     let id = name.strip_suffix(".xml").and_then(|id| DocumentId::<ProductFeed>::parse_prefixed(id).ok());
     let feed = id.filter(|_| is_open).map_or(Ok(None), |id| view.content::<ProductFeed>(id.uid()))?;
     let Some(feed) = feed else { return Ok(None) };
-    let slot =
-        DOWNLOADS.try_take(api).ok_or_else(|| Problem::new(Code::Overloaded, "too many feeds are being sent"))?;
+    let reader = admit(api, network).ok_or_else(|| Problem::new(Code::Overloaded, "too many feeds are being sent"))?;
 
     let settings = settings_in(&view, &api.shop)?;
     let origin = settings.public_url.unwrap_or_else(|| visit.complete("", &[], None));
@@ -75,7 +76,7 @@ pub async fn serve(api: &ApiState, visit: &Visit, name: &str, network: Option<Ip
     let is_packed = web::accepts_gzip(&visit.headers);
     let encoder = is_packed.then(|| GzEncoder::new(Vec::new(), Compression::fast()));
     let source = FeedSource { api: api.clone(), feed, origin };
-    let download = FeedDownload { source, network, head, after: None, encoder, _slot: slot };
+    let download = FeedDownload { source, reader, head, after: None, encoder };
 
     let mut response = web::respond(StatusCode::OK, Body::from_stream(try_unfold(Some(download), next_part)));
     let headers = response.headers_mut();
@@ -89,7 +90,10 @@ pub async fn serve(api: &ApiState, visit: &Visit, name: &str, network: Option<Ip
 
 async fn next_part(download: Option<FeedDownload>) -> io::Result<Option<SentPart>> {
     let Some(download) = download else { return Ok(None) };
-    let turn = WorkTurn::take(&download.source.api, download.network).await?;
+    let reader = download.reader.upgrade().ok_or_else(|| io::Error::other("another client has taken the place"))?;
+    reader.active_ms.store(download.source.api.shop.wall_ms(), Ordering::Relaxed);
+
+    let turn = WorkTurn::take(&download.source.api, reader.network).await?;
     let part = turn.run(move || download.advance()).await?;
     part.map(Some).inspect_err(|error| tracing::warn!(%error, "a product feed is incomplete; closing its connection"))
 }

@@ -14,6 +14,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{
+    gross_prices::advertised,
     kind::{BRAND_CHARS_MAX, FeedService, ProductFeed},
     values::{cut, element, gtin, measure, price},
 };
@@ -241,10 +242,11 @@ impl ItemWriter<'_> {
     }
 
     fn prices(&mut self, variant: &ShownVariant) -> bool {
+        let text = |amount| price(advertised(self.rows, &variant.offer, amount));
         let crossed_out = variant.offer.regular_price;
-        element(self.xml, "g:price", &price(crossed_out.unwrap_or(variant.price)));
+        element(self.xml, "g:price", &text(crossed_out.unwrap_or(variant.price)));
         if crossed_out.is_some() {
-            element(self.xml, "g:sale_price", &price(variant.price));
+            element(self.xml, "g:sale_price", &text(variant.price));
         }
 
         if let Some((content, base)) = variant.basis.and_then(|basis| basis.measures).filter(|_| self.is_for_google()) {

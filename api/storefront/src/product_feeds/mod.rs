@@ -2,7 +2,9 @@
 //! products as their pages do, for the `file` and for the list of missing data in `routes`.
 
 pub mod file;
+pub mod gross_prices;
 mod items;
 pub mod kind;
+mod readers;
 pub mod routes;
 mod values;

@@ -114,6 +114,13 @@ pub fn taxes(all: &[Taxable], settings: BillSettings) -> Vec<i64> {
     }
 }
 
+impl BillSettings {
+    /// Returns the price of one unit with its tax, if prices include none.
+    pub fn gross_minor(self, net_minor: i64, rate_ppm: u32) -> i64 {
+        net_minor + round(net_minor, rate_ppm.into(), WHOLE_PPM.into(), self.rounding)
+    }
+}
+
 /// Returns the mean of some rates, weighted by amounts without their tax.
 pub fn mean_rate_ppm(weights: &BTreeMap<u32, i64>, settings: BillSettings) -> u32 {
     let (whole, mut sum, mut all) = (i128::from(WHOLE_PPM), 0, 0);
