@@ -17,6 +17,6 @@ export async function giftCards(tour) {
   await tour.call('listGiftCards');
 
   await tour.send('payOrder', { provider: 'balance' });
-  await tour.send('createRefund', { order_no: tour.ids.order_no, to: 'GIFT_CARD' });
+  await tour.send('createRefund', { order_no: tour.ids.order_no, amount: { amount: 100, currency }, to: 'GIFT_CARD' });
   await tour.call('listOrderGiftCards');
 }

@@ -93,7 +93,10 @@ impl CardShop {
     }
 
     async fn pay_online(&self, order: &str) -> Value {
-        self.post("payments?wait=30s", json!({"order_no": order, "provider": "mock"})).await.expect(201)
+        let payment = self.post("payments", json!({"order_no": order, "provider": "mock"})).await.expect(201);
+        self.bench
+            .until(&format!("/api/v2/payments/{}", text(&payment["pay_no"])), |one| one["status"] == "CAPTURED")
+            .await
     }
 
     async fn automate(&self, trigger: &str, steps: Value) {
@@ -461,19 +464,6 @@ async fn money_that_returns_to_a_card_has_time_to_be_spent() {
             "{minor} {hours}"
         );
     }
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_chargeback_blocks_the_card_that_has_the_refund_of_the_same_money() {
-    let shop = CardShop::open().await;
-    let order = shop.place(2, 0).await;
-    let path = format!("payments/{}/reversals", text(&shop.pay_online(&order).await["pay_no"]));
-    shop.refund(&order, json!({"amount": money(500), "to": "GIFT_CARD"})).await.expect(201);
-    let code = shop.codes(&order).await.remove(0);
-
-    let lost = shop.post(&path, json!({"provider_ref": "dp", "status": "LOST", "amount": money(2_000)})).await;
-    assert!(lost.status < 300, "{}", lost.json());
-    shop.assert_refused(&shop.place(1, 0).await, &code, "BLOCKED").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -93,6 +93,17 @@ async fn a_refund_in_the_dashboard_pays_the_failed_refund_of_the_shop() {
 }
 
 #[tokio::test]
+async fn a_gift_card_is_blocked_if_the_provider_refunds_its_money_again() {
+    let shop = ProviderBench::start(Brand::Wechat).await;
+    let sale = Sale::paid(&shop, Brand::Wechat).await;
+    sale.refund(json!({"amount": money(2_000), "to": "GIFT_CARD"})).await.expect(201);
+    assert_eq!(sale.listed("gift-cards").await[0]["obstacle"], Value::Null);
+
+    sale.deliver(&shop.fake.refund_in_dashboard(&sale.pay_no, 5_000).1.unwrap()).await;
+    assert_eq!(sale.listed("gift-cards").await[0]["obstacle"], "BLOCKED");
+}
+
+#[tokio::test]
 async fn money_that_the_buyer_gets_twice_is_a_visible_loss() {
     let shop = ProviderBench::start(Brand::Wechat).await;
     let sale = Sale::paid(&shop, Brand::Wechat).await;
