@@ -150,10 +150,12 @@ async fn net_prices_get_their_tax_in_the_feed_and_on_the_page_except_in_north_am
         shop.bench.write(request.header("if-match", "*")).await.expect(200);
     };
     let tea = async || page(&load(&shop.bench, Method::GET, "/p/tea", &[]).await, 200);
-    shop.product("Tea", &[(1_050, 5)], json!({})).await;
+    let classes = json!([{"code": "standard", "rates": [{"rate_ppm": 190_000}]}, {"code": "free"}]);
+    configure("tax", json!({"classes": classes})).await;
+    shop.product("Book", &[(1_000, 5)], json!({"tax_class": "free"})).await;
+    shop.product("Tea", &[(1_050, 5); 2], json!({})).await;
     create(&shop.bench, "/api/v2/promotions", promotion(json!({}))).await;
     configure("trade", json!({"country": "DE", "prices_include_tax": false})).await;
-    configure("tax", json!({"classes": [{"code": "standard", "rates": [{"rate_ppm": 190_000}]}]})).await;
     assert!(!tea().await.contains("incl. tax"));
 
     let (_, file) = shop.feed(json!({"service": "GOOGLE"})).await;
@@ -163,8 +165,8 @@ async fn net_prices_get_their_tax_in_the_feed_and_on_the_page_except_in_north_am
     {
         configure("trade", json!({"country": country, "prices_include_tax": is_included})).await;
         let xml = shop.fetch(&file).await;
-        assert_eq!(values(&xml, "price"), [format!("{regular} CNY")]);
-        assert_eq!(values(&xml, "sale_price"), [format!("{sale} CNY")]);
+        assert_eq!(values(&xml, "price"), [regular, regular, "10.00"].map(|amount| format!("{amount} CNY")));
+        assert_eq!(values(&xml, "sale_price"), [sale, sale, "9.00"].map(|amount| format!("{amount} CNY")));
         assert!(tea().await.contains(&format!(r#""price":"{sale}""#)));
     }
 }

@@ -46,6 +46,8 @@ pub struct ShownOffer {
 #[derive(Clone, Copy, Debug)]
 pub struct PriceBasis {
     of_guest: OfferedPrice,
+    /// The price of the SKU, before lists and promotions.
+    pub own_price: Money,
     /// The content, and the quantity whose price is shown.
     pub measures: Option<(ContentMeasure, ContentMeasure)>,
 }
@@ -79,9 +81,10 @@ impl ShownOffers {
     }
 
     /// `price` is that for a guest, and `product_index` the log index of the product's last change.
-    pub fn basis(&self, variant: &ProductVariant, price: Money, product_index: u64) -> PriceBasis {
+    pub fn basis(&self, variant: &ProductVariant, own_price: Money, price: Money, product_index: u64) -> PriceBasis {
         PriceBasis {
             of_guest: OfferedPrice::new(variant, price, product_index),
+            own_price,
             measures: variant.measures(self.rules.consumer.unit_prices),
         }
     }

@@ -697,7 +697,9 @@ impl StoreRows {
                 picture: variant.picture.clone(),
                 price,
                 offer: ShownOffer::default(),
-                basis: offer.is_for_sale.then(|| self.offers.basis(variant, offer.unit.price, document.index)),
+                basis: offer
+                    .is_for_sale
+                    .then(|| self.offers.basis(variant, sku.terms.price, offer.unit.price, document.index)),
                 available_units: offer.units,
                 is_awaited: offer.is_awaited,
                 is_presale,

@@ -16,6 +16,7 @@ use serde::Serialize;
 use super::{
     gross_prices::advertised,
     kind::{BRAND_CHARS_MAX, FeedService, ProductFeed},
+    quotes::FeedQuotes,
     values::{cut, element, gtin, measure, price},
 };
 use crate::{
@@ -107,6 +108,7 @@ impl FeedSource {
         let rows = rows.in_language(language)?;
 
         let mut part = FeedPart::default();
+        let mut quotes = FeedQuotes::default();
         let mut variants = 0;
         let mut ids = rows.product_ids(after, PART_VARIANTS + 1)?.into_iter().peekable();
         while variants < PART_VARIANTS
@@ -115,15 +117,15 @@ impl FeedSource {
             part.next = ids.peek().map(|_| id);
             let product = rows.product(&id.to_string())?.filter(|product| !product.content.hidden);
             variants += product.as_ref().map_or(1, |product| product.variants.len().max(1));
-            if let Some(product) = product {
-                self.add(&rows, product, &mut part)?;
+            if let Some(mut product) = product {
+                quotes.explain(&rows, &mut product)?;
+                self.add(&rows, &product, &mut part)?;
             }
         }
         Ok(part)
     }
 
-    fn add(&self, rows: &StoreRows, mut product: ShownProduct, part: &mut FeedPart) -> ApiResult<()> {
-        rows.explain(&mut product, |_| true)?;
+    fn add(&self, rows: &StoreRows, product: &ShownProduct, part: &mut FeedPart) -> ApiResult<()> {
         let is_translated = rows.translation(product.id.uid())?.is_some();
         let original = if is_translated { rows.view().content::<Product>(product.id.uid())? } else { None };
         let categories = Vec::from_iter(rows.breadcrumbs(&product.content)?.into_iter().map(|category| category.name));
@@ -131,7 +133,7 @@ impl FeedSource {
         let mut writer = ItemWriter {
             source: self,
             rows,
-            product: &product,
+            product,
             original: original.as_ref().unwrap_or(&product.content),
             description: product.content.rendered_description(&self.origin).plain,
             category: categories.join(" > "),

@@ -5,6 +5,7 @@ pub mod file;
 pub mod gross_prices;
 mod items;
 pub mod kind;
+mod quotes;
 mod readers;
 pub mod routes;
 mod values;

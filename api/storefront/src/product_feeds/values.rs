@@ -9,6 +9,16 @@ pub fn element(xml: &mut String, name: &str, text: &str) {
     }
 
     xml.extend(["<", name, ">"]);
+    // U+FFFE and U+FFFF begin with 0xef.
+    if text.bytes().any(|byte| matches!(byte, 0..=0x1f | b'&' | b'<' | b'>' | 0xef)) {
+        escape(xml, text);
+    } else {
+        xml.push_str(text);
+    }
+    xml.extend(["</", name, ">\n"]);
+}
+
+fn escape(xml: &mut String, text: &str) {
     for letter in text.chars() {
         match letter {
             '&' => xml.push_str("&amp;"),
@@ -19,10 +29,12 @@ pub fn element(xml: &mut String, name: &str, text: &str) {
             _ => xml.push(letter),
         }
     }
-    xml.extend(["</", name, ">\n"]);
 }
 
 pub fn cut(text: &str, chars_max: usize) -> &str {
+    if text.len() <= chars_max {
+        return text;
+    }
     text.char_indices().nth(chars_max).map_or(text, |(end, _)| &text[..end])
 }
 
