@@ -1,7 +1,7 @@
 // The sign-up for the newsletter, its subscribers with their proofs, and their export.
 
 import { send, useResource } from '../lib/api.js';
-import { fullTime } from '../lib/format.js';
+import { time } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { go, href } from '../lib/router.js';
 import { may } from '../lib/session.js';
@@ -67,7 +67,7 @@ function Details({ of, onClose }) {
     run(async () => go(`/customers/${(await send('POST', '/customers', { email, name: t('Subscriber') })).id}`));
 
   /** @param {string} at @param {string} from */
-  const step = (at, from) => [fullTime(at), from].filter(Boolean).join(' · ');
+  const step = (at, from) => [time(at, { dateStyle: 'medium', timeStyle: 'medium' }), from].filter(Boolean).join(' · ');
   const pairs = [
     [t('Status'), badge(of)],
     proof && [t('Signed up'), step(proof.requested_at, proof.requested_from)],

@@ -71,9 +71,9 @@ const gapRow = one => html`
   </li>
 `;
 
-/** @param {{ feed: Feed, origin: string, tools: unknown }} props */
-function FeedCard({ feed, origin, tools }) {
-  const { data, error } = useResource(`${PATH}/${feed.id}/gaps`, {}, getGaps);
+/** @param {{ feed: Feed, origin: string, tools: unknown, isDeleted: boolean }} props */
+function FeedCard({ feed, origin, tools, isDeleted }) {
+  const { data, error } = useResource(!isDeleted && `${PATH}/${feed.id}/gaps`, {}, getGaps);
   const [rows, setRows] = useState(FIRST_ROWS);
   /** @type {Incomplete[]} */
   const gaps = data?.data ?? [];
@@ -148,7 +148,14 @@ export default function ProductFeeds() {
   const { own, further } = useShopLanguages();
   const [edited, edit] = useState(/** @type {object | null} */ (null));
   const [removed, remove] = useState(/** @type {Feed | null} */ (null));
+  const [deletedId, setDeletedId] = useState('');
   const canWrite = may('catalog:write');
+
+  /** Its card stays until the list is read again, and must not check it any more. @param {Feed} feed */
+  const deleteFeed = ({ id, version }) => {
+    setDeletedId(id);
+    return send('DELETE', `${PATH}/${id}`, undefined, { version });
+  };
 
   /** @param {Feed} feed */
   const card = feed => {
@@ -157,7 +164,8 @@ export default function ProductFeeds() {
       <${Tool} kind="quiet" icon="pencil" label=${t('Edit {name}', { name })} onClick=${() => edit(feed)} />
       <${Tool} kind="quiet" icon="trash-2" label=${t('Remove {name}', { name })} onClick=${() => remove(feed)} />
     `;
-    return html`<${FeedCard} key=${feed.id} feed=${feed} origin=${origin} tools=${canWrite && tools} />`;
+    const isDeleted = feed.id === deletedId;
+    return html`<${FeedCard} key=${feed.id} feed=${feed} origin=${origin} tools=${canWrite && tools} isDeleted=${isDeleted} />`;
   };
   const add = html`
     <${Button} icon="plus" kind="main" onClick=${() => edit({ service: 'GOOGLE' })}>
@@ -184,7 +192,7 @@ export default function ProductFeeds() {
           note=${t('Its address stops working, and a new feed gets another one.')}
           verb=${t('Delete')}
           done=${t('Deleted')}
-          write=${() => send('DELETE', `${PATH}/${removed.id}`, undefined, { version: removed.version })}
+          write=${() => deleteFeed(removed)}
           onClose=${() => remove(null)}
         />
       `}

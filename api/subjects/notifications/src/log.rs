@@ -234,6 +234,7 @@ fn content(call: &Call, view: &ReadView, message: &Notification) -> ApiResult<Op
         variables.link = variables.link.map(masked);
         MASK.clone_into(&mut variables.code);
     }
+    variables.stop_link = message.scene.is_advertising().then(|| format!("/account#{MASK}"));
     variables.email = call.caller.shown_email(variables.email);
     // A message to an agent greets the customer, whose name can differ from the agent's.
     if (variables.order.is_some() || message.customer_id.is_some()) && !call.may(Permission::CustomersRead) {
