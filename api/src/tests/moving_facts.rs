@@ -273,7 +273,8 @@ async fn texts_for_search_engines_are_translated_and_outlast_a_request_without_t
         (json!({"name": "Tasse", "seo_title": null, "seo_description": null}), json!([null, "For tea"])),
     ] {
         bench.write(ask(Method::PUT, &path).json(&body).header("if-match", "*")).await.expect(200);
-        let is_shown = |shown: &Value| json!([shown["seo_title"], shown["seo_description"]]) == expected;
-        bench.until("/api/v2/storefront/products/cup?lang=de", is_shown).await;
+        let shown =
+            bench.send(get("/api/v2/storefront/products/cup").header("accept-language", "de")).await.expect(200);
+        assert_eq!(json!([shown["seo_title"], shown["seo_description"]]), expected);
     }
 }
