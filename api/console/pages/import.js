@@ -612,6 +612,7 @@ const say = ({ id, text }) =>
     ? text
     : ({
         currency: t('Currency'),
+        markets: t('Currency'),
         encoding: t('Encoding'),
         decimal: t('Decimal separator'),
         unit: t('Unit of the prices'),
