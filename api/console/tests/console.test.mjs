@@ -330,7 +330,7 @@ test('Chinese text is found in lists and by the command palette', async () => {
   await page.getByRole('combobox').fill('茉');
   await page.getByRole('option', { name: /茉莉/ }).first().waitFor();
   await page.getByRole('combobox').fill(`龙珠 ${run}`);
-  await page.getByRole('option', { name: `茉莉龙珠 ${run}` }).waitFor();
+  await page.getByRole('option', { name: `茉莉龙珠 ${run}`, selected: true }).waitFor();
   await page.keyboard.press('Enter');
   await page.getByRole('heading', { level: 1, name: `茉莉龙珠 ${run}` }).waitFor();
 });
@@ -518,10 +518,11 @@ test('each market of an import gets its currency, and the product keeps its titl
     `Handle,Title,Variant Price,Price / Sweden,Price / Japan,SEO Title\nring-${run},Ring ${run},80,949,12000,Silver\n`,
   );
   await page.setInputFiles('input[type=file]', { name: 'markets.csv', mimeType: 'text/csv', buffer });
+  await page.getByLabel(/^Which currency/).selectOption('CNY');
   await page.getByLabel('Currency · Sweden').selectOption('sweden=SEK');
-  await page.getByRole('cell', { name: /SEK/ }).waitFor();
+  await page.getByRole('cell', { name: 'SEK 949.00' }).waitFor();
   await page.getByLabel('Currency · Japan').selectOption('japan=JPY');
-  await page.getByRole('cell', { name: /JPY/ }).waitFor();
+  await page.getByRole('cell', { name: 'Prices for Japan in JPY' }).waitFor();
   await page.getByRole('button', { name: 'Import 1 product' }).click();
   await page.locator('h1 + .badge').getByText('Completed').waitFor();
   assert.equal((await api('GET', '/imports?limit=1')).data[0].answers.markets, 'japan=JPY,sweden=SEK');
