@@ -402,24 +402,32 @@ test('a buyer pays from the wallet, on delivery, and by transfer', async t => {
   }
 });
 
-test('a gift card pays a part, and the platform the rest', async t => {
-  const { code } = await api('POST', '/gift-cards', { amount: cny(500) });
+test('a gift card pays all, or a part and the chosen method the rest', async t => {
+  await api('PATCH', '/config/checkout', { payment_methods: ['wechat', 'balance', 'cash_on_delivery'] });
   const phone = await customer(t);
-  await choose(phone, cup);
-  await phone.tap('使用礼品卡');
-  await phone.fill('卡密', code);
-  await phone.tap('查询');
-  await phone.tap('抵扣');
-  await phone.see('移除');
-  await phone.look('gift-card');
-  await phone.tap('提交订单');
-  await phone.see('支付成功');
+  const { id } = await phone.api('GET', '/me/profile');
+  await api('POST', `/wallets/${id}/adjust`, { amount: cny(5_300), reason: '充值' });
 
-  const [{ order_no }] = (await phone.api('GET', '/me/orders')).data;
-  const { receipts } = await api('GET', `/orders/${order_no}`);
-  assert.deepEqual(
-    receipts.map(one => one.provider),
-    ['gift_card', 'wechat'],
-  );
-  assert.deepEqual(receipts[0].amount, cny(500));
+  for (const { method, result = '支付成功', received } of [
+    { method: '微信支付', received: { gift_card: 500, wechat: 5_300 } },
+    { method: '余额支付', received: { gift_card: 500, balance: 5_300 } },
+    { method: '货到付款', result: '请在收货时付款', received: { gift_card: 500 } },
+    { received: { gift_card: 5_800 } },
+  ]) {
+    const { code } = await api('POST', '/gift-cards', { amount: cny(received.gift_card) });
+    await choose(phone, cup);
+    await phone.tap('使用礼品卡');
+    await phone.fill('卡密', code);
+    await phone.tap('查询');
+    await phone.tap('抵扣');
+    await phone.see('移除');
+    if (method) await phone.tap(method);
+    await phone.look('gift-card');
+    await phone.tap('提交订单');
+    await phone.see(result);
+
+    const [{ order_no }] = (await phone.api('GET', '/me/orders')).data;
+    const { receipts } = await api('GET', `/orders/${order_no}`);
+    assert.deepEqual(Object.fromEntries(receipts.map(one => [one.provider, one.amount.amount])), received);
+  }
 });

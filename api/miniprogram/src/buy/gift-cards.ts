@@ -7,7 +7,8 @@ import { cardReason } from '@/lib/reasons';
 import { isTransfer } from './methods';
 import { cart } from './purchase';
 
-const paysLater = (method?: string) => isTransfer(method) || method === 'cash_on_delivery';
+/** These methods would hold or demand the whole total at once, so they begin after the cards have paid. */
+const followsCards = (method: string) => isTransfer(method) || ['cash_on_delivery', 'balance'].includes(method);
 
 export const payByCard = (order_no: string, card: GiftCardBalance) =>
   call('POST /orders/{order_no}/gift-cards', { path: { order_no }, body: { code: card.code! } });
@@ -27,17 +28,16 @@ export function useGiftCards() {
     entered.value = [...remove(card), card];
   }
 
-  /** These methods would hold or demand the whole total at once. */
-  const provider = (method?: PaymentMethod) =>
-    covered.value && (!method || method === 'balance' || paysLater(method)) ? 'gift_card' : method;
+  const provider = (method?: PaymentMethod) => (covered.value && (!method || followsCards(method)) ? 'gift_card' : method);
 
   /** Returns whether only the `rest` that the buyer has seen is left to pay. */
   async function pay(order_no: string, rest: number, method?: PaymentMethod): Promise<boolean> {
     for (const card of entered.value) {
       const { amount_due } = await payByCard(order_no, card);
-      if (amount_due && amount_due.amount > rest) continue;
+      if (!amount_due?.amount) return true;
+      if (amount_due.amount > rest) continue;
 
-      if (method && paysLater(method)) await call('POST /payments', { body: { order_no, provider: method } });
+      if (method && followsCards(method)) await call('POST /payments', { body: { order_no, provider: method } });
       return true;
     }
     return false;
