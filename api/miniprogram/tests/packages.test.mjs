@@ -175,6 +175,11 @@ test("WeChat's compilers accept the package, and its simulator gets to the check
     lines: [{ line_id: 1, quantity: 1 }],
   });
 
+  await api('PUT', '/settings/reviews', { enabled: true, needs_approval: false });
+  const review = { order_no: no, product_id: tea.id, rating: 4, text: '松烟香很足' };
+  await load(join(rootPath, 'lib/api.js')).call('POST /reviews', { body: review });
+  await shows(open('pages/product/reviews', { id: tea.id }), review.text);
+
   const { pages, subPackages } = load(join(rootPath, 'app.json'));
   const paths = [...pages, ...subPackages.flatMap(one => one.pages.map(name => `${one.root}/${name}`))];
   for (const other of paths.filter(one => !opened.includes(one))) {

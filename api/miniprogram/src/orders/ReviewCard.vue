@@ -55,10 +55,12 @@ const remove = ({ id }: Review) =>
     </view>
     <AppStars large :value="form?.rating ?? review?.rating ?? 0" @choose="edit" />
     <template v-if="form">
-      <view class="row"><input v-model="form.title" class="input" :maxlength="200" placeholder="一句话总结（选填）" /></view>
+      <view class="line row"><input v-model="form.title" class="input" :maxlength="200" placeholder="一句话总结（选填）" /></view>
       <textarea v-model="form.text" class="textarea" :maxlength="5000" placeholder="说说您的使用感受（选填）" />
       <PhotoField :paths="form.photos" editable noun="照片" :most="6" @change="form.photos = $event" />
-      <view class="row"><input v-model="form.author_name" class="input" :maxlength="60" placeholder="昵称，不填则匿名" /></view>
+      <view class="line row">
+        <input v-model="form.author_name" class="input" :maxlength="60" placeholder="昵称，不填则匿名" />
+      </view>
       <view class="small dim">评分、文字、昵称和照片将公开显示。</view>
       <button class="btn main" :class="{ off: action.isBusy }" @click="action.run(submit)">提交评价</button>
     </template>
@@ -78,3 +80,11 @@ const remove = ({ id }: Review) =>
     <view v-else class="small dim">点击星星开始评价</view>
   </view>
 </template>
+
+<style scoped>
+.line {
+  padding: 10px;
+  border-radius: 8px;
+  background: var(--ground);
+}
+</style>
