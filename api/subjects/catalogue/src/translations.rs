@@ -25,7 +25,7 @@ use agora_api_base::{
 };
 use agora_domain::{
     Command, Document, Uid,
-    catalogue::{Category, DescriptionFormat, Product, SEO_DESCRIPTION_CHARS_MAX, Translation},
+    catalogue::{Category, DescriptionFormat, Product, Translation},
     check::Check,
     command::NAME_CHARS_MAX,
     document::{BODY_BYTES_MAX, DocumentBody, DocumentId, DocumentOperation, ListKey},
@@ -111,16 +111,16 @@ struct TranslationState {
 pub fn checked(mut translation: Translation, check: &mut Check) -> Translation {
     let description = translation.description.take().filter(|text| !text.trim().is_empty());
     translation.description = description.and_then(|text| check.read("/description", Markdown::<BODY_BYTES_MAX>(text)));
-    for (at, field, chars_max) in [
-        ("/safety_warnings", &mut translation.safety_warnings, BODY_BYTES_MAX),
-        ("/seo_title", &mut translation.seo_title, NAME_CHARS_MAX),
-        ("/seo_description", &mut translation.seo_description, SEO_DESCRIPTION_CHARS_MAX),
-    ] {
+    for (at, field) in
+        [("/safety_warnings", &mut translation.safety_warnings), ("/seo_description", &mut translation.seo_description)]
+    {
         let text = field.take().filter(|text| !text.trim().is_empty());
-        *field = text.and_then(|text| check.long_text(format_args!("{at}"), text, chars_max));
+        *field = text.and_then(|text| check.long_text(format_args!("{at}"), text, BODY_BYTES_MAX));
     }
-    if let Some(name) = &translation.name {
-        check.label(format_args!("/name"), name, NAME_CHARS_MAX);
+    for (at, title) in [("/name", &translation.name), ("/seo_title", &translation.seo_title)] {
+        if let Some(title) = title {
+            check.label(format_args!("{at}"), title, NAME_CHARS_MAX);
+        }
     }
     let mut seen = BTreeSet::new();
     for (row, one) in translation.options.iter().enumerate() {
