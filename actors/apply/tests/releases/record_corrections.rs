@@ -5,7 +5,7 @@ use std::sync::Arc;
 use agora_domain::{
     AccountEvent, AccountId, AccountKind, Change, OrderStatus, Uid,
     fields::{FieldAccess, FieldEntry, FieldOwner, FieldType, FieldValue, OwnField},
-    ledger::{LedgerAccount, transfer},
+    ledger::{LedgerAccount, Leg, transfer},
     order::{
         LineShare, OrderPayout, OrderRefund, Part, PaymentMethod, PaymentReceipt, Reduction, RefundShares, Share,
         TermsDate, TermsDates,
@@ -20,7 +20,7 @@ use agora_domain::{
 
 use super::{
     record::{Recorder, TEA, cny, transaction},
-    record_selling::{DEPOSIT_MINOR, TOTAL_MINOR, bill, place, receipt, step},
+    record_selling::{DEPOSIT_MINOR, TOTAL_MINOR, bill, place, receipt, step, stepping},
 };
 
 fn shares(quantity: u32, amount_minor: i64, tax_minor: i64) -> RefundShares {
@@ -119,5 +119,8 @@ pub fn record(shop: &mut Recorder) {
     shop.commit([transaction(opened.map(|event| Change::Account(card, event)).into(), legs.into(), Outcome::None)]);
     step(shop, addition, Confirmed, &[Part::GiftCardLines(vec![1])]);
     let paid = PaymentReceipt { method: PaymentMethod::GiftCard, amount: cny(7) };
-    step(shop, addition, Confirmed, &[Part::PartialReceipt(paid), Part::PaidByCard(card.0)]);
+    let mut payment = stepping(shop, addition, Confirmed, &[Part::PartialReceipt(paid), Part::PaidByCard(card.0)]);
+    payment.changes.push(Change::Account(card, AccountEvent::Paid { order: addition, amount: cny(7) }));
+    payment.legs.push(Leg { account: LedgerAccount::GiftCard(card), amount: cny(7) });
+    shop.commit([payment]);
 }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use agora_apply::schema;
 use agora_domain::{
-    At, Change, Currency, Order, OrderEvent, OrderId, OrderStatus, Uid,
+    At, Change, Currency, Order, OrderEvent, OrderId, OrderStatus, Transaction, Uid,
     address::Address,
     order::{Cause, Holdings, Line, Overtimes, Part, PaymentMethod, PaymentReceipt, Settlement, StaffNote},
     pricing::{
@@ -139,6 +139,10 @@ pub fn place(shop: &mut Recorder, number: u128, parts: Vec<Part>) -> OrderId {
 
 /// Commits one step with its postings.
 pub fn step(shop: &mut Recorder, id: OrderId, to: OrderStatus, parts: &[Part]) {
+    shop.commit([stepping(shop, id, to, parts)]);
+}
+
+pub fn stepping(shop: &Recorder, id: OrderId, to: OrderStatus, parts: &[Part]) -> Transaction {
     let before: Order = schema::load(&shop.rows, id.0.0).unwrap().unwrap();
     let event = OrderEvent::Stepped {
         from: before.status(),
@@ -150,7 +154,7 @@ pub fn step(shop: &mut Recorder, id: OrderId, to: OrderStatus, parts: &[Part]) {
     let mut after = before.clone();
     after.advance(&event, At { index: shop.index, time_ms: START_MS }).unwrap();
     let legs = Settlement::of_step(&before, &after).legs;
-    shop.commit([transaction(vec![Change::Order(id, event)], legs, Outcome::Order(id))]);
+    transaction(vec![Change::Order(id, event)], legs, Outcome::Order(id))
 }
 
 pub fn record(shop: &mut Recorder) {
