@@ -4,8 +4,8 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { before, test } from 'node:test';
 import { assertAccessible, dialog, open, page, PHONE, signIn, visit } from './browser.mjs';
-import { add, button, expectFailures, fill, press, product, see } from './buyer.mjs';
-import { api, home, signInApi } from './shop.mjs';
+import { add, button, expectFailures, fill, press, product, see, unique } from './buyer.mjs';
+import { api, cny, home, signInApi } from './shop.mjs';
 import { factsOf } from '../lib/language-facts.js';
 
 const PRODUCTS = '{n} product|{n} products';
@@ -174,10 +174,12 @@ test('the German console fits a phone, and has its manual and decimal commas', a
   }
   await cardOf('ko').getByText('Von einem Sprachmodell übersetzt').waitFor();
 
-  await open('/products/new');
-  await page.getByPlaceholder('0,00').first().waitFor();
+  const { id } = await api('POST', '/products', { title: unique(), variants: [{ code: unique(), price: cny(1_250) }] });
+  await open(`/products/${id}`);
+  assert.equal(await page.getByRole('textbox', { name: 'Preis', exact: true }).inputValue(), '12,50');
+
   await press('Hilfe');
-  await see('Ein Produkt mit Varianten anlegen');
+  await button('Ein Produkt mit Varianten anlegen').waitFor();
 });
 
 test('a small phone shows all the prescribed words of the order button', async context => {
