@@ -34,7 +34,7 @@ export async function pages(tour) {
   await tour.call('getTranslatedNames');
 
   await tour.call('sendEnquiry', { name: 'Ada King', email: 'ada@example.com', text: 'Do you ship to Norway?' }, { key: '' });
-  tour.ids.enquiry_id = (await tour.call('listEnquiries', undefined, { query: { open: 1, limit: 1 } })).data[0].id;
+  tour.ids.enquiry_id = (await tour.call('listEnquiries', undefined, { query: { open: '1', limit: 1 } })).data[0].id;
   await tour.call('closeEnquiry');
   await tour.call('reopenEnquiry');
   await tour.call('getEnquiry');
