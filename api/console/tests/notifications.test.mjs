@@ -19,7 +19,13 @@ test('an edited template is previewed, sent and restored', async () => {
   await fill('Text of the message', '# <b style="color:red">Thanks</b> ');
   await page.getByRole('button', { name: 'Name', exact: true }).click();
   const heading = mail.getByRole('heading', { name: /^<b style="color:red">Thanks<\/b> \S/ });
-  assert.equal(await heading.evaluate(one => getComputedStyle(one).fontSize), '24px');
+  await heading.waitFor();
+  // Evaluating inside the frame would leave Playwright's listeners there, which the sandbox reports as blocked scripts.
+  const fontSize = await page.locator('iframe').evaluate(({ contentDocument }) => {
+    const headings = [...contentDocument.querySelectorAll('h1, h2')];
+    return getComputedStyle(headings.find(one => one.textContent.includes('Thanks'))).fontSize;
+  });
+  assert.equal(fontSize, '24px');
   await page.getByRole('button', { name: 'Save', exact: true }).click();
   await said('Saved');
 
