@@ -168,9 +168,8 @@ async fn net_prices_get_their_tax_in_the_feed_and_on_the_page_except_in_north_am
         assert_eq!(values(&xml, "price"), [regular, regular, "10.00"].map(|amount| format!("{amount} CNY")));
         assert_eq!(values(&xml, "sale_price"), [sale, sale, "9.00"].map(|amount| format!("{amount} CNY")));
 
-        let links = values(&xml, "link");
-        let path = &links[0][links[0].find("/p/tea").unwrap()..];
-        let linked = page(&load(&shop.bench, Method::GET, path, &[]).await, 200);
+        let link = values(&xml, "link")[0].strip_prefix("https://shop.example").unwrap().replace("&amp;", "&");
+        let linked = page(&load(&shop.bench, Method::GET, &link, &[]).await, 200);
         assert!(linked.contains(&format!(r#""price":"{sale}""#)));
     }
 }
