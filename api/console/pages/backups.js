@@ -198,6 +198,7 @@ function Revocations({ all }) {
     SIGNED_OUT: t('Signed out'),
     ERASED: t('Personal data erased'),
     BALANCE_CHANGED: t('Gift card'),
+    CARD_CREATED: `${t('Gift card')} · ${t('Created')}`,
   };
   const shown = all.slice(0, SHOWN);
   if (shown.length === 0) return null;

@@ -116,6 +116,7 @@ fn line(revocation: &Revocation) -> Option<String> {
         RevocationKind::AccessChanged => "changed",
         RevocationKind::Erased => "erased",
         RevocationKind::BalanceChanged => "used or corrected",
+        RevocationKind::CardCreated => "created",
     };
     let name = staff.map(|staff| format!(" ({}, {})", staff.email, staff.role.as_str())).unwrap_or_default();
     Some(format!("  {at}  {object_id}{name} {what} by {by}\n"))

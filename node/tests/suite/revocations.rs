@@ -176,6 +176,45 @@ fn a_restore_keeps_the_money_of_a_gift_card_spent() {
 }
 
 #[test]
+fn later_gift_cards_return_disabled_with_their_codes_and_balances() {
+    let shop = Shop::new();
+    let node = shop.start();
+    let money = |minor: i64| json!({"amount": minor, "currency": "CNY"});
+    let ada = shop.call("POST", "/customers", &json!({"name": "Ada", "email": "ada@example.com"}));
+    let variant = json!({"code": "CARD", "price": money(500), "gift_card": true});
+    let product = shop.call("POST", "/products", &json!({"title": "Card", "status": "ACTIVE", "variants": [variant]}));
+    shop.backup("create");
+    let point = shop.call("POST", &format!("/wallets/{}/adjust", text(&ada, "id")), &json!({"amount": money(500)}));
+
+    let items = json!([{"sku_id": product["variants"][0]["sku_id"], "quantity": 1}]);
+    let order = shop.call("POST", "/orders", &json!({"user_id": ada["id"], "items": items}));
+    let number = text(&order, "order_no");
+    shop.call("POST", "/payments", &json!({"order_no": number, "provider": "balance"}));
+    let sold_code = || shop.get(&format!("/orders/{number}/gift-cards"))["data"][0]["code"].take();
+    wait_for("the code of the card", || sold_code().is_string());
+    shop.call("POST", "/refunds", &json!({"order_no": number, "amount": money(100)}));
+
+    let issued = shop.call("POST", "/gift-cards", &json!({"amount": money(1_000), "email": "bob@example.com"}));
+    let path = format!("/gift-cards/{}", text(&issued, "id"));
+    let codes = [sold_code(), issued["code"].clone()];
+    shop.wait_archived(&shop.call("POST", &format!("{path}/adjust"), &json!({"amount_minor": 200})));
+    node.stop(Signal::KILL);
+
+    let printed = shop.restore(&format!("--to {}", point["log_index"]));
+    let line = text(&printed["repeated"], text(&issued, "id"));
+    assert!([text(&issued, "last_characters"), "12.00", "DISABLED"].iter().all(|fact| line.contains(*fact)), "{line}");
+
+    let _node = shop.start();
+    assert_eq!(shop.get("/gift-cards")["data"][1]["note"], format!("restore: {number}"));
+    assert_eq!(shop.call("PATCH", &path, &json!({"disabled": false}))["email"], Value::Null);
+    let states = codes.map(|code| {
+        let card = shop.call("POST", "/gift-cards/balance", &json!({"code": code}));
+        json!([card["balance"]["amount"], card["obstacle"]])
+    });
+    assert_eq!(json!(states), json!([[400, "DISABLED"], [1_200, null]]));
+}
+
+#[test]
 fn an_unsubscription_outlasts_a_restore() {
     let shop = Shop::new();
     let node = shop.start();

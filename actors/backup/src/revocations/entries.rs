@@ -20,8 +20,9 @@ use agora_storage::{
 use bytes::Bytes;
 
 use super::{
-    Revocations,
-    card_spending::CardSpending,
+    Revocation, RevocationKind, Revocations,
+    card_spending::{CardCorrection, CardSpending},
+    new_cards::{opening, revived_card},
     rules::{RepeatedWrite, RevocationRules},
 };
 use crate::{
@@ -54,12 +55,9 @@ impl Revocations {
             });
 
             let mut legs = Vec::new();
-            if let Some(movement) = lost.movement.filter(|_| !lost.is_skipped)
-                && let Some(correction) = spending.follow(&view, lost.document, movement)?
-            {
-                changes.push(correction.change);
+            if let Some(correction) = correct_card(&view, lost, !changes.is_empty(), &mut spending)? {
+                changes.extend(correction.changes);
                 legs = correction.legs;
-                rules.results.insert(lost.object_id.clone(), correction.result);
             }
 
             let at = LogPosition { index: rows.applied() + 1, term };
@@ -70,8 +68,29 @@ impl Revocations {
             }
             tail.0.push_back((at.index, term, entry.to_vec()));
         }
+
+        spending.report(&ReadView::of(rows)?, &mut rules.results)?;
         Ok(RepeatedRevocations { state: machine.state().clone(), tail, results: rules.results })
     }
+}
+
+/// Returns what happens to the money of a gift card. `is_written` is whether the entry writes a document.
+fn correct_card(
+    view: &ReadView,
+    lost: &Revocation,
+    is_written: bool,
+    spending: &mut CardSpending,
+) -> Result<Option<CardCorrection>> {
+    if is_written
+        && lost.kind == RevocationKind::CardCreated
+        && let Some(card) = revived_card(view, &lost.body)?
+    {
+        spending.add_new(lost.document, card.amount);
+        return Ok(Some(opening(lost.document, &card)));
+    }
+
+    let movement = lost.movement.filter(|_| !lost.is_skipped);
+    movement.map_or(Ok(None), |movement| spending.follow(view, lost.document, movement))
 }
 
 /// Returns `None` if the feature level of the rows is too low for one of the writes.

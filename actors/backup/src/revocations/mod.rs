@@ -7,6 +7,7 @@
 
 mod card_spending;
 mod entries;
+mod new_cards;
 mod rules;
 
 use std::{
@@ -16,11 +17,11 @@ use std::{
 };
 
 use agora_domain::{
-    AccountEvent, AccountId, Change, DocumentEvent, Uid,
+    AccountEvent, AccountId, AccountKind, Change, DocumentEvent, Uid,
     buyers::{Customer, CustomerIdentity, CustomerSession, CustomerStatus, Subscriber, SubscriberStatus},
     document::{DocumentBody, DocumentKind, DocumentRules},
     ledger::LedgerAccount,
-    payments::GiftCard,
+    payments::{GiftCard, GiftCardSource},
     people::{Actor, ApiKey, AuditTopic, Session, Staff, StaffStatus},
     privacy::Erasure,
     time::Timestamp,
@@ -51,9 +52,10 @@ pub enum RevocationKind {
     Erased,
     ConnectionDeleted,
     BalanceChanged,
+    CardCreated,
 }
 
-/// A change that may have taken access, personal data or a gift card's money away.
+/// A change that may have taken access, personal data or a gift card's money away, or that has created a gift card.
 #[derive(Clone, Serialize, JsonSchema)]
 #[schemars(inline)]
 pub struct Revocation {
@@ -77,7 +79,7 @@ pub struct Revocation {
     pub is_skipped: bool,
     #[serde(skip)]
     actor: Actor,
-    /// 0 for a movement.
+    /// 0 for a movement, so that it cannot displace a disabled card.
     #[serde(skip)]
     document_kind: u16,
     #[serde(skip)]
@@ -107,6 +109,11 @@ impl Revocation {
         }
     }
 
+    fn of_card(write: &ArchivedWrite, kind: RevocationKind, card: Uid) -> Self {
+        let document_kind = if kind == RevocationKind::Disabled { GiftCard::KIND.number } else { 0 };
+        Self { document_kind, ..Self::new(write, kind, format!("{}{card}", GiftCard::KIND.id_prefix), card) }
+    }
+
     /// Returns the member of staff after the change, if it concerns one.
     pub fn staff(&self) -> Option<Staff> {
         Staff::parse(&self.body).ok()
@@ -123,6 +130,9 @@ pub struct Revocations {
     /// Objects that the restored shop does not have.
     new_objects: BTreeSet<Uid>,
     disabled_customers: BTreeSet<Uid>,
+    /// The later gift cards. The creation of an imported one waits here until the card is used, because importing
+    /// the file again is the better remedy.
+    new_cards: BTreeMap<Uid, Option<Revocation>>,
 }
 
 impl Revocations {
@@ -156,10 +166,15 @@ impl Revocations {
     }
 
     pub(crate) fn add(&mut self, write: &ArchivedWrite) {
+        let mut opened = None;
         for change in &write.changes {
             match change {
+                Change::Account(id, AccountEvent::Created { kind: AccountKind::GiftCard, .. }) => opened = Some(*id),
                 Change::Account(id, AccountEvent::Created { .. }) => self.note_new(id.0),
-                Change::Account(id, event) => self.add_movement(write, *id, event),
+                Change::Account(id, event) if opened != Some(*id) => self.add_movement(write, *id, event),
+                Change::Document(id, event) if event.kind() == GiftCard::KIND.number => {
+                    self.add_card(write, *id, event)
+                }
                 // The restored shop ends old sessions and erases old guests itself, by its restored settings.
                 Change::Document(id, event) if write.actor != Actor::Timer => self.add_event(write, *id, event),
                 _ => {}
@@ -184,22 +199,54 @@ impl Revocations {
         self.push(Revocation { document_kind, body, ..Revocation::new(write, kind, object_id, document) });
     }
 
+    fn add_card(&mut self, write: &ArchivedWrite, id: Uid, event: &DocumentEvent) {
+        let found = |kind| Revocation::of_card(write, kind, id);
+        let DocumentEvent::Written { event_type, body, version, .. } = event else {
+            if self.new_cards.remove(&id).flatten().is_some() {
+                self.note_new(id);
+            }
+            self.push(found(RevocationKind::Disabled));
+            return;
+        };
+        let Ok(card) = GiftCard::parse(body) else { return };
+
+        let is_created = *version == 1;
+        if is_created && self.new_cards.len() >= PER_KIND_MAX {
+            self.is_partial = true;
+        } else if is_created {
+            self.new_cards.insert(id, None);
+        }
+
+        let gets_code = card.code_hash.is_some() && (is_created || event_type.ends_with(".activated"));
+        if gets_code && self.new_cards.contains_key(&id) {
+            let creation = Revocation { body: Arc::clone(body), ..found(RevocationKind::CardCreated) };
+            if card.source == GiftCardSource::Imported {
+                self.new_cards.insert(id, Some(creation));
+            } else {
+                self.push(creation);
+            }
+        }
+        if card.disabled {
+            self.push(found(RevocationKind::Disabled));
+        }
+    }
+
     fn add_movement(&mut self, write: &ArchivedWrite, card: AccountId, event: &AccountEvent) {
         let posts_to = |wanted: LedgerAccount| write.legs.iter().any(|leg| leg.account == wanted);
         let Some(amount) = event.balance_change().filter(|_| posts_to(LedgerAccount::GiftCard(card))) else { return };
-        let found = |kind| Revocation::new(write, kind, format!("{}{}", GiftCard::KIND.id_prefix, card.0), card.0);
+        let found = |kind| Revocation::of_card(write, kind, card.0);
         let order = if let AccountEvent::Paid { order, .. } | AccountEvent::Refunded { order, .. } = event {
             Some(*order)
         } else {
             None
         };
 
-        if order.is_some() || posts_to(LedgerAccount::GiftCardFunding) {
+        if order.is_some() || posts_to(LedgerAccount::GiftCardFunding) || self.new_cards.contains_key(&card.0) {
             let movement = Some(CardMovement { minor: amount.minor, order });
             self.push(Revocation { movement, ..found(RevocationKind::BalanceChanged) });
         } else if amount.minor < 0 {
             // Its sale was refunded. That takes the money when staff record it again.
-            self.push(Revocation { document_kind: GiftCard::KIND.number, ..found(RevocationKind::Disabled) });
+            self.push(found(RevocationKind::Disabled));
         }
     }
 
@@ -207,10 +254,15 @@ impl Revocations {
         if self.new_objects.contains(&found.document) {
             return;
         }
+        if let Some(creation) = self.new_cards.get_mut(&found.document).and_then(Option::take) {
+            self.push(creation);
+        }
 
+        // `new_cards` limits the creations, so that they displace no payment of an older card.
+        let is_counted = found.kind != RevocationKind::CardCreated;
         let count = self.counts.entry(found.document_kind).or_default();
-        *count += 1;
-        if *count > PER_KIND_MAX {
+        *count += usize::from(is_counted);
+        if is_counted && *count > PER_KIND_MAX {
             self.is_partial = true;
             return;
         }
@@ -229,10 +281,6 @@ impl Revocations {
         ];
         if kind == Erasure::KIND.number && verb == "created" {
             return Some((RevocationKind::Erased, Erasure::parse(body).ok()?.customer_id.to_string()));
-        }
-        if kind == GiftCard::KIND.number {
-            let is_stopped = GiftCard::parse(body).ok().is_none_or(|card| card.disabled);
-            return is_stopped.then(|| (RevocationKind::Disabled, format!("{}{id}", GiftCard::KIND.id_prefix)));
         }
         if kind == Subscriber::KIND.number {
             let has_left = Subscriber::parse(body).ok()?.status == SubscriberStatus::Unsubscribed;

@@ -17,7 +17,7 @@ use agora_domain::{
 };
 use serde_json::{Map, Value};
 
-use super::{Revocation, RevocationKind};
+use super::{Revocation, RevocationKind, new_cards::revived_card};
 use crate::error::{ArchiveError, Result};
 
 /// The kind and the id of a document, and its change.
@@ -54,6 +54,9 @@ impl RevocationRules {
             kind if kind == Staff::KIND.number => self.restrict_staff(view, lost),
             kind if kind == Customer::KIND.number => self.restrict_customer(view, lost),
             _ if lost.is_skipped || lost.movement.is_some() => Ok(Vec::new()),
+            _ if lost.kind == RevocationKind::CardCreated => {
+                revived_card(view, &lost.body)?.iter().map(|card| put(lost.document, card)).collect()
+            }
             kind if kind == Erasure::KIND.number => self.erase(view, lost),
             kind if kind == GiftCard::KIND.number => self.disable_card(view, lost),
             kind if kind == Subscriber::KIND.number => self.unsubscribe(view, lost),

@@ -2,14 +2,16 @@
 
 use agora_actors::ReadView;
 use agora_domain::{
-    AccountId,
+    AccountEvent, AccountId, Currency, Money,
     buyers::{Customer, CustomerStatus},
+    ledger::{LedgerAccount, Leg},
+    payments::{GiftCard, GiftCardSource},
     people::{Actor, Role, Staff, StaffStatus},
 };
 use serde_json::{Value, json};
 
 use super::*;
-use crate::segment::ArchivedWrite;
+use crate::{RevocationKind, segment::ArchivedWrite};
 
 const ADA: Uid = Uid(1 << 100);
 const BOB: Uid = Uid(2 << 100);
@@ -87,6 +89,23 @@ fn a_skipped_change_does_not_return_with_the_next_one() {
 
     let [ada, _] = restored(&member(Role::Owner), &[disabled, demoted]);
     assert_eq!(ada, member(Role::Finance));
+}
+
+#[test]
+fn a_later_imported_card_is_listed_only_if_something_has_happened_to_it() {
+    let card = GiftCard::new(GiftCardSource::Imported, Money::new(100, Currency::CNY));
+    let card = GiftCard { code_hash: Some("hash".into()), ..card };
+    let mut revocations = Revocations::default();
+    let changes = [ADA, BOB].map(|id| written(id, "created", &card)).into();
+    revocations.add(&ArchivedWrite { changes, legs: Vec::new(), actor: INTRUDER, time_ms: 1 });
+    assert!(revocations.list.is_empty());
+
+    let paid = AccountEvent::Paid { order: Uid(7).into(), amount: card.amount };
+    let changes = vec![Change::Account(AccountId(BOB), paid)];
+    let legs = vec![Leg { account: LedgerAccount::GiftCard(AccountId(BOB)), amount: card.amount }];
+    revocations.add(&ArchivedWrite { changes, legs, actor: INTRUDER, time_ms: 2 });
+    let kinds = Vec::from_iter(revocations.list.iter().map(|one| one.kind));
+    assert_eq!(kinds, [RevocationKind::CardCreated, RevocationKind::BalanceChanged]);
 }
 
 /// hashicorp/waypoint#3383 and pingcap/tidb#40418: nobody could sign in after a restore.
