@@ -5,9 +5,9 @@ use std::borrow::Cow;
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-/// Precedes the company in the binary form of `line2`. No request may contain this form feed, and
-/// release 0.8 prints it as a space.
-const COMPANY_MARK: char = '\u{c}';
+/// Precedes the company in the binary form of `line2`. Release 0.8 prints and accepts this
+/// mathematical space. In a request it becomes a plain one.
+pub const COMPANY_MARK: char = '\u{205f}';
 
 /// Stored in the rows of orders, so its binary form must never change. Optional fields are empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -69,7 +69,7 @@ impl<'de> Deserialize<'de> for Address {
         if address.company.is_empty()
             && let Some(at) = address.line2.trim_end().rfind(COMPANY_MARK)
         {
-            address.company = address.line2.split_off(at + 1);
+            address.company = address.line2.split_off(at + COMPANY_MARK.len_utf8());
             address.line2.pop();
         }
         Ok(address)

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use agora_domain::{
-    address::Address,
+    address::{Address, COMPANY_MARK},
     command::NAME_CHARS_MAX,
     country::{Country, is_possible_phone},
     pricing::{country_of_region, is_country},
@@ -78,9 +78,9 @@ impl Unchecked for AddressBody {
             city: line("city", self.city),
             district: line("district", self.district),
             line1: line("line1", self.line1),
-            line2: line("line2", self.line2),
+            line2: line("line2", self.line2).replace(COMPANY_MARK, " "),
             postal_code: line("postal_code", plain(self.postal_code)),
-            company: line("company", self.company),
+            company: line("company", self.company).replace(COMPANY_MARK, " "),
         })
     }
 }

@@ -7,7 +7,8 @@ use super::*;
 
 #[test]
 fn release_0_8_keeps_a_company_in_the_second_line_of_rows_and_documents() {
-    for (stored, expected) in [("3\u{c}Tea", ["3", "Tea"]), ("\u{c}Tea", ["", "Tea"]), ("3, Tea", ["3, Tea", ""])] {
+    for (stored, expected) in [("3\u{205f}Tea", ["3", "Tea"]), ("\u{205f}Tea", ["", "Tea"]), ("3, Tea", ["3, Tea", ""])]
+    {
         let row = encode(&("Ada", "", "DE", None::<String>, "Berlin", "", "Weg 1", stored, "10115"));
         let read: Address = decode(&row).unwrap();
         assert_eq!([read.line2.as_str(), read.company.as_str()], expected);

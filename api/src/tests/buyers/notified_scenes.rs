@@ -297,7 +297,6 @@ async fn the_company_and_the_second_line_go_from_the_address_book_to_order_mail_
     let sku = prepare(&bench, 1_000).await;
     let (ada, _) = Shopper::customer(&bench, "ada@example.com").await;
     let save = |fields: Value| post("/api/v2/me/addresses", json!({"address": merge([address(), fields])}));
-    ada.send(save(json!({"line2": "3\u{c}Tea Ltd"}))).await.problem(400, "VALIDATION_FAILED");
     let saved = ada.send(save(json!({"line2": "Floor 3", "company": " Tea Ltd "}))).await.expect(201);
 
     ada.put(&sku, 1).await;
@@ -311,4 +310,7 @@ async fn the_company_and_the_second_line_go_from_the_address_book_to_order_mail_
     for shown in [&order["address"], &of_order, &of_customer] {
         assert_eq!(json!([shown["line2"], shown["company"]]), json!(["Floor 3", "Tea Ltd"]));
     }
+
+    let from_old_node = ada.send(save(json!({"line2": "3\u{205f}Tea Ltd"}))).await.expect(201);
+    assert_eq!(from_old_node["data"][1]["address"]["line2"], "3 Tea Ltd");
 }

@@ -1,6 +1,11 @@
 //! Converts the addresses of a file. A part for which the shop has no field goes into the second line.
 
-use agora_domain::{address::Address, command::NAME_CHARS_MAX, country::Country, document::TERMS_LEVEL};
+use agora_domain::{
+    address::{Address, COMPANY_MARK},
+    command::NAME_CHARS_MAX,
+    country::Country,
+    document::TERMS_LEVEL,
+};
 use agora_files::ImportedAddress;
 
 /// `country` is that of an address which names none.
@@ -10,7 +15,7 @@ pub fn address(given: &ImportedAddress, country: &str, feature_level: u32) -> Ad
     let other_region = if region.is_some() { "" } else { given.region.as_str() };
 
     // A leader of release 0.8 would drop the field.
-    let mut company: String = given.company.chars().take(NAME_CHARS_MAX).collect();
+    let mut company: String = given.company.replace(COMPANY_MARK, " ").chars().take(NAME_CHARS_MAX).collect();
     let in_line = if feature_level < TERMS_LEVEL { std::mem::take(&mut company) } else { String::new() };
     let parts = [in_line.as_str(), given.line2.as_str(), other_region];
     let line2 = parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(", ");
@@ -22,7 +27,7 @@ pub fn address(given: &ImportedAddress, country: &str, feature_level: u32) -> Ad
         city: given.city.clone(),
         district: given.district.clone(),
         line1: given.line1.clone(),
-        line2: line2.chars().take(NAME_CHARS_MAX).collect(),
+        line2: line2.replace(COMPANY_MARK, " ").chars().take(NAME_CHARS_MAX).collect(),
         postal_code: given.postal_code.clone(),
         company,
     }
