@@ -3,11 +3,11 @@
 //! A product stores the result, so lists, promotions and reports agree without evaluating anything.
 //! A condition sees only the categories that a product names, so none depends on another.
 
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
 use agora_domain::{
     Currency, Money, SkuId, Uid,
-    catalogue::{Category, CompareAtKind, Product, ProductVariant, ScheduledMatches, VariantSale},
+    catalogue::{Category, CompareAtKind, PriceList, Product, ProductVariant, ScheduledMatches, VariantSale},
     document::DocumentId,
     time::DAY_MS,
 };
@@ -34,6 +34,8 @@ pub struct CategoryConditions<'a> {
 pub struct VariantPrices<'a> {
     pub(crate) own: Vec<(SkuId, Money)>,
     pub(crate) sales: &'a [(SkuId, Option<VariantSale>)],
+    /// Replaces all price lists.
+    pub(crate) lists: Option<&'a BTreeMap<Uid, Arc<PriceList>>>,
 }
 
 /// Texts are in lower case, like those with which the parser compares them.
@@ -85,7 +87,7 @@ impl<'a> CategoryConditions<'a> {
             return Ok(None);
         }
 
-        let sales = product.variants.iter().filter_map(|variant| self.sale(variant.sku_id, new));
+        let sales = product.variants.iter().flat_map(|variant| self.sales(variant.sku_id, new));
         let times = sales.flat_map(|sale| [sale.starts_at, sale.ends_at]).flatten();
         let Some(at) = times.filter(|time| time.ms() > self.now_ms).min() else { return Ok(None) };
 
@@ -93,11 +95,14 @@ impl<'a> CategoryConditions<'a> {
         Ok(Some(ScheduledMatches { at, category_ids: then.matched(id, product, new)? }))
     }
 
-    /// Returns the sale that is running or has not begun.
-    fn sale(&self, sku: SkuId, new: &VariantPrices<'_>) -> Option<VariantSale> {
+    /// Returns the sales that are running or have not begun.
+    fn sales(&self, sku: SkuId, new: &VariantPrices<'_>) -> Vec<VariantSale> {
+        let lists = new.lists.unwrap_or(&self.rules.pricing.set().price_lists);
         match new.sales.iter().find(|(id, _)| *id == sku) {
-            Some((_, sale)) => sale.filter(|sale| sale.ends_at.is_none_or(|end| end.ms() > self.now_ms)),
-            None => VariantSale::of(&self.rules.pricing.set().price_lists, sku, self.now_ms),
+            Some((_, sale)) => {
+                Vec::from_iter(sale.filter(|sale| sale.ends_at.is_none_or(|end| end.ms() > self.now_ms)))
+            }
+            None => VariantSale::all_of(lists, sku, self.now_ms).collect(),
         }
     }
 
@@ -134,8 +139,11 @@ impl<'a> CategoryConditions<'a> {
         };
         let Some(own) = own else { return Ok((None, false)) };
 
-        let running = self.sale(sku, new).filter(|sale| sale.starts_at.is_none_or(|start| start.ms() <= self.now_ms));
-        let price = running.map(|sale| sale.price).filter(|price| price.minor < own.minor).unwrap_or(own);
+        let applies = |sale: &VariantSale| {
+            sale.price.currency == own.currency && sale.starts_at.is_none_or(|start| start.ms() <= self.now_ms)
+        };
+        let running = self.sales(sku, new).into_iter().filter(applies);
+        let price = Money::new(running.map(|sale| sale.price.minor).fold(own.minor, i64::min), own.currency);
         let prior_minor =
             variant.compare_at_minor.filter(|_| variant.compare_at_kind != Some(CompareAtKind::Recommended));
         Ok((Some(price), price.minor < own.minor.max(prior_minor.unwrap_or(0))))

@@ -87,7 +87,7 @@ use agora_domain::{
     agents::Commission,
     agents::{BalanceAdjustment, Withdrawal},
     automations::{Automation, AutomationRun},
-    catalogue::{BulkChange, Category, Product},
+    catalogue::{BulkChange, Category, PriceList, Product},
     content::Page,
     document::{DocumentBody, DocumentOperation},
     order::{PaymentMethod, Provider},
@@ -286,6 +286,9 @@ async fn flow(checkout: &Checkout<'_>, command: &Command, round: Round) -> FlowR
         Command::Document(request) if is_rule(request.kind) => {
             let lock = checkout.change_rules().await?;
             let mut decided = Box::pin(rules::document(checkout, request)).await?;
+            if request.kind == PriceList::KIND.number {
+                Box::pin(categories::follow_prices(checkout, &mut decided)).await?;
+            }
             decided.grants.rules = Some(lock);
             Ok(decided)
         }

@@ -374,7 +374,9 @@ pub(super) async fn change_sku(checkout: &Checkout<'_>, sku: SkuId, command: Sku
         command,
         SkuCommand::Change { sellable: Some(false), .. } | SkuCommand::Revise { sellable: Some(false), .. }
     );
-    let decided = stock::one_sku(checkout, sku, command, Outcome::Sku(sku)).await?;
+    let mut decided = stock::one_sku(checkout, sku, command, Outcome::Sku(sku)).await?;
+    Box::pin(categories::follow_prices(checkout, &mut decided)).await?;
+
     let was_sellable = decided.grants.skus.iter().all(|grant| grant.terms.sellable);
     let is_sellable = |change: &Change| matches!(change, Change::Sku(_, SkuEvent::Changed { terms }) if terms.sellable);
     let puts_on_sale = decided.changes.iter().any(is_sellable);

@@ -267,6 +267,20 @@ async fn a_replaced_sale_returns_unless_a_later_one_has_its_place() {
     assert_eq!([sale("cup").await, sale("pot").await], kept);
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_product_is_restored_although_the_end_of_its_sale_has_changed_its_categories() {
+    let bench = &Bench::start().await;
+    let reduced = json!({"name": "Sale", "condition": "line.variant.is_reduced"});
+    let reduced = bench.write(post("/api/v2/categories", reduced)).await.expect(201);
+    import_goods(bench, &["tea-S"], "10.00").await;
+    let job = change_all(bench, json!({"sale": {"price": {"to_minor": 800}}, "add_tags": ["sale"]})).await;
+    assert_eq!(read(bench, "products/tea").await["matched_category_ids"], json!([reduced["id"]]));
+
+    assert_eq!(bench.undo(&job).await, json!({}));
+    let tea = read(bench, "products/tea").await;
+    assert_eq!(json!([tea["tags"], tea["matched_category_ids"]]), json!([[], null]));
+}
+
 fn customer(bench: &Bench, name: &str) -> Option<Customer> {
     let view = bench.state.shop.read_local().unwrap();
     view.document_by_code::<Customer>(&format!("registered:{name}@example.com"))

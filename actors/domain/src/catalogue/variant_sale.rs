@@ -40,12 +40,16 @@ pub struct VariantSale {
 impl VariantSale {
     /// Returns the lowest sale of a SKU that is running or has not begun.
     pub fn of(lists: &Lists, sku: SkuId, now_ms: i64) -> Option<Self> {
-        let open = lists.values().filter(|list| has_sales(list) && !has_ended(list.ends_at, now_ms));
-        let sales = open.filter_map(|list| {
+        Self::all_of(lists, sku, now_ms).min_by_key(|sale| sale.price.minor)
+    }
+
+    /// Returns the sales of a SKU that are running or have not begun.
+    pub fn all_of(lists: &Lists, sku: SkuId, now_ms: i64) -> impl Iterator<Item = Self> {
+        let open = lists.values().filter(move |list| has_sales(list) && !has_ended(list.ends_at, now_ms));
+        open.filter_map(move |list| {
             let price = Money::new(list.prices[position(list, sku).ok()?].price_minor, list.currency);
             Some(Self { price, starts_at: list.starts_at, ends_at: list.ends_at })
-        });
-        sales.min_by_key(|sale| sale.price.minor)
+        })
     }
 
     /// Whether the price list with this code stores sales of variants.

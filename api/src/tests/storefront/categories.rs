@@ -1,7 +1,12 @@
 //! Categories that a condition fills, and those with their own order.
 
 use agora_api_base::config::ApiConfig;
-use agora_domain::time::{DAY_MS, Timestamp};
+use agora_domain::{
+    catalogue::Product,
+    document::DocumentId,
+    id::PrefixedId,
+    time::{DAY_MS, Timestamp},
+};
 use http::Method;
 use serde_json::{Value, json};
 
@@ -150,6 +155,35 @@ async fn a_promotion_excludes_a_reduced_product_from_the_first_to_the_last_momen
     lists_agree(&bench, &reduced, &["Cup"]).await;
     assert_eq!(total_at(end_ms - 1).await, 600);
     assert_eq!(total_at(end_ms).await, 900);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_price_list_and_a_sku_change_the_matches_in_their_own_transaction() {
+    let bench = Bench::start().await;
+    let reduced = filled_by(&bench, "line.variant.is_reduced").await;
+    let cheap = filled_by(&bench, "line.variant.price_minor < 500").await;
+    let tomorrow = Timestamp::from_ms(bench.state.shop.wall_ms() + DAY_MS);
+    // A lower sale that has not begun must not hide the running one.
+    let variant = json!({"code": "CUP", "price": money(1_000), "sale": {"price": money(300), "starts_at": tomorrow}});
+    let cup = product(&bench, "Cup", &[], json!({"variants": [variant]})).await;
+    let sku = text(&cup["variants"][0]["sku_id"]);
+
+    let matches_after = |written: Value| {
+        let rows = bench.state.shop.read_local().unwrap();
+        let id = DocumentId::<Product>::parse_prefixed(&text(&cup["id"])).unwrap();
+        let then = rows.content_as_of::<Product>(id.uid(), written["log_index"].as_u64().unwrap());
+        json!(then.unwrap().unwrap().matched_category_ids)
+    };
+    let list = json!({"code": "IMPORT-SALE-1", "name": "Sale", "currency": "CNY"});
+    let (path, id) = create(&bench, "/api/v2/price-lists", list).await;
+    let prices = json!({"prices": [{"sku_id": sku, "min_quantity": 1, "price_minor": 600}]});
+    let put = ask(Method::PUT, &format!("{path}/prices")).json(&prices).header("if-match", "*");
+    assert_eq!(matches_after(bench.write(put).await.expect(200)), json!([reduced]));
+
+    let paused = change(&bench, &format!("price-lists/{id}"), json!({"status": "PAUSED"})).await;
+    assert_eq!(matches_after(paused), json!([]));
+    let lowered = change(&bench, &format!("skus/{sku}"), json!({"price": money(490)})).await;
+    assert_eq!(matches_after(lowered), json!([cheap]));
 }
 
 #[tokio::test(flavor = "multi_thread")]

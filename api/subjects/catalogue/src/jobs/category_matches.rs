@@ -1,7 +1,7 @@
 //! Keeps the matched categories of products current when a condition, a price or the time changes.
 //!
-//! Saving a product decides its matches, so this job only finds outdated products and saves them
-//! again. It stores no position: a new leader checks all products.
+//! Saving a product or its prices decides its matches, so this job only finds outdated products and saves
+//! them again. It stores no position: a new leader checks all products.
 
 use std::{collections::BTreeSet, time::Duration};
 

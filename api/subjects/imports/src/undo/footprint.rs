@@ -27,6 +27,7 @@ use agora_domain::{
 use super::{
     conflict::ConflictReason,
     job::{JOB_KINDS, UndoneJob, impossible},
+    merge::contents_around,
 };
 use crate::imports::levels::REASON;
 
@@ -169,6 +170,12 @@ impl Footprint {
         match &item.fact.change {
             Change::Document(id, event) if id.0 == self.job_trace => check_traced(item, *id, event)?,
             Change::Document(id, event) if is_relevant(author, event.kind()) => {
+                let is_undone_product = author == EventAuthor::Undo
+                    && matches!(event.as_ref(), DocumentEvent::Written { kind, .. } if *kind == Product::KIND.number);
+                if is_undone_product && changes_only_derived_fields(view, *id, item)? {
+                    return Ok(());
+                }
+
                 let key = (event.kind(), *id);
                 self.add_write(author, key, item, item.fact.version == 1);
                 if let DocumentEvent::Written { body, .. } = event.as_ref() {
@@ -322,6 +329,12 @@ fn is_relevant(author: EventAuthor, kind: u16) -> bool {
     // A new tax class or the definition of a field stays: anything may rely on it by now.
     let is_added_setting = author == EventAuthor::Job && rules.kind.read_permission == Permission::SettingsRead;
     !is_automatic && !is_added_setting && !JOB_KINDS.contains(&kind)
+}
+
+/// Taking a sale back also writes the matched categories of its product, whose own turn is still to come.
+fn changes_only_derived_fields(view: &ReadView, product: Uid, item: &FeedItem) -> ApiResult<bool> {
+    let [before, after] = contents_around(view, product, (item.index, item.sub))?;
+    Ok(before == after)
 }
 
 /// The first report of a job shows whether its writes have its trace.
