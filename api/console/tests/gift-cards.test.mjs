@@ -68,3 +68,36 @@ test('a bought card shows its code after the payment, and pays a whole order', a
   await page.waitForURL(/\/o\//);
   assert.equal((await api('GET', orderPath())).payment_status, 'PAID');
 });
+
+test('a card pays the deposit of a presale in the checkout, and a transfer can pay the rest', async () => {
+  const tea = await product();
+  const terms = { deposit_minor: 1_000, worth_minor: 3_000, balance_starts_at: '2020-01-01', balance_ends_at: '2099-01-01' };
+  await api('POST', '/promotions', { code: unique(), type: 'PRESALE', scope: { sku_ids: [tea.sku] }, ...terms });
+  /** @param {number} minor */
+  const enterCard = async minor => {
+    const { code } = await api('POST', '/gift-cards', { amount: cny(minor) });
+    await beginToBuy(tea, PHONE);
+    await page.getByText('Use a gift card').click();
+    await redeem(code);
+    await see('you lose your deposit');
+    return code;
+  };
+
+  await enterCard(400);
+  await page.getByLabel('Demo payment').check();
+  await press(/^Place order/);
+  await press('Pay deposit of ¥6.00');
+  await see('Pay balance of ¥82.00');
+
+  const code = await enterCard(3_000);
+  await press(/^Place order/);
+  await see('Pay balance of ¥82.00');
+  assert.equal(await page.getByText('paid less than expected').count(), 0);
+  await page.getByText('Use a gift card').click();
+  await fill('Gift card code', code);
+  await press('Redeem');
+  await see('Pay balance of ¥62.00');
+  await page.getByLabel('Bank transfer').check();
+  await press('Confirm order');
+  await see('Transfer ¥62.00');
+});

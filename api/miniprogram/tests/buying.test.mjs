@@ -431,3 +431,26 @@ test('a gift card pays all, or a part and the chosen method the rest', async t =
     assert.deepEqual(Object.fromEntries(receipts.map(one => [one.provider, one.amount.amount])), received);
   }
 });
+
+test('a gift card and the wallet pay a deposit, and leave the balance for later', async t => {
+  const phone = await customer(t);
+  const { id } = await phone.api('GET', '/me/profile');
+  await api('POST', `/wallets/${id}/adjust`, { amount: cny(100_000), reason: '充值' });
+  const { code } = await api('POST', '/gift-cards', { amount: cny(500) });
+
+  await choose(phone, box, '支付定金');
+  await phone.tap('使用礼品卡');
+  await phone.fill('卡密', code);
+  await phone.tap('查询');
+  await phone.tap('抵扣');
+  await phone.see('移除');
+  await phone.tap('余额支付');
+  await phone.look('gift-card-deposit');
+  await phone.tap('提交订单');
+  await phone.see(/应付尾款|定金已支付/);
+
+  const [{ order_no }] = (await phone.api('GET', '/me/orders')).data;
+  const { receipts } = await api('GET', `/orders/${order_no}`);
+  const amounts = receipts.map(one => one.amount.amount);
+  assert.deepEqual(amounts, [500, 4_500]);
+});

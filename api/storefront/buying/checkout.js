@@ -238,7 +238,7 @@ function Checkout({
   const billed = offered && billingForm.values.is_wanted ? billingIn(billingForm.values) : undefined;
   const cards = useGiftCards(cart.value);
   const { payments, refused } = paymentChoice({ ...cart.value, quote: quote && { ...quote, amount_due: cards.rest } });
-  const isFree = cards.rest?.amount === 0;
+  const { isFree } = cards;
   const payment = payments.find(({ id }) => id === values.provider) ?? payments.find(one => !one.isShort) ?? payments[0];
   const obstacle = warnings().find(one => isObstacle(one) || one.reason === 'COUNTRY');
   const unavailable = isFree ? [] : refused;
@@ -335,7 +335,7 @@ function Checkout({
         <fieldset class="stack">
           <legend>${t('Payment method')}</legend>
           ${isFree ? html`
-            <p class="dim">${t('There is nothing to pay.')}</p>
+            <p class="dim">${quote.payments?.length ? `${t('Deposit')} · ${t('Gift card')}` : t('There is nothing to pay.')}</p>
           ` : html`
             <${Choices} ...${form.field('provider')} value=${payment?.id} options=${payments} />
           `}

@@ -3,11 +3,13 @@
 import { Icon } from '../../console/components/basic.js';
 import { deadline, money } from '../../console/lib/format.js';
 import { t } from '../../console/lib/i18n.js';
+import { isUnpaid } from '../../console/lib/orders.js';
 import { html, useEffect, useState } from '../../console/lib/ui.js';
 import { Problem, calculate, get, send, sleep } from './api.js';
 import { CopyButton } from './copy-button.js';
 import { guestOrders, memory } from './memory.js';
 import { Failure, Notice, link, useAction } from './page.js';
+import { depositTerms } from './payment.js';
 import { cardObstacle, explain } from './reasons.js';
 import { isLikeTransfer } from './scenes.js';
 
@@ -71,7 +73,7 @@ function CardEntry({ onEnter }) {
 }
 
 /** The cards that a buyer enters in the checkout. @param {any} cart */
-export function useGiftCards({ quote, payable_by_gift_cards: payable }) {
+export function useGiftCards({ quote, payable_by_gift_cards: payable, deposit_refundable }) {
   const [entered, setEntered] = useState(/** @type {Card[]} */ ([]));
   let covered = 0;
   const uses = entered.map(card => {
@@ -79,8 +81,10 @@ export function useGiftCards({ quote, payable_by_gift_cards: payable }) {
     covered += amount;
     return { card, amount };
   });
-  const total = quote?.totals.grand_total;
-  const rest = total && { ...total, amount: total.amount - covered };
+  const [deposit, balance] = quote?.payments ?? [];
+  const due = deposit?.amount ?? quote?.totals.grand_total;
+  const rest = due && { ...due, amount: due.amount - covered };
+  const isFree = (covered ? rest : quote?.totals.grand_total)?.amount === 0;
   const paysLater = (/** @type {string} */ method) => isLikeTransfer(method) || method === 'cash_on_delivery';
 
   /** @param {string} code */
@@ -98,13 +102,15 @@ export function useGiftCards({ quote, payable_by_gift_cards: payable }) {
     memory.placedOrder.clear();
     memory.shortCards.set(no);
     let order;
-    for (const { card } of uses.filter(use => use.amount))
+    for (const { card } of uses.filter(use => use.amount)) {
       order = await send('POST', `/orders/${no}/gift-cards`, { code: card.code }, token).catch(() => null);
-    if (!order || order.amount_due?.amount > rest.amount) return;
+      // The buyer has not agreed to pay the balance of a presale yet.
+      if (order && !isUnpaid(order)) return memory.shortCards.clear();
+    }
+    if (!order || order.amount_due.amount > rest.amount) return;
 
     memory.shortCards.clear();
-    if (order.amount_due && paysLater(method))
-      await send('POST', '/payments', { order_no: no, provider: method }, token).catch(() => {});
+    if (paysLater(method)) await send('POST', '/payments', { order_no: no, provider: method }, token).catch(() => {});
   }
 
   const view = payable?.amount > 0 && html`
@@ -122,17 +128,18 @@ export function useGiftCards({ quote, payable_by_gift_cards: payable }) {
               ${t('Remove')}
             </button>
           </dt>
-          <dd class="good">${money({ ...total, amount: -amount })}</dd>
+          <dd class="good">${money({ ...due, amount: -amount })}</dd>
         `)}
-        <dt class="total">${t('Left to pay')}</dt>
+        <dt class="total">${[balance && t('Deposit'), t('Left to pay')].filter(Boolean).join(' · ')}</dt>
         <dd class="total">${money(rest)}</dd>
       </dl>
+      ${balance && html`<p class="small dim">${depositTerms(deposit_refundable)}</p>`}
     `}
     ${covered < payable.amount && html`<${CardEntry} onEnter=${add} />`}
   `;
   /** These methods would hold or demand the whole total at once. @param {string} [method] */
   const provider = method => (covered && (!method || method === 'balance' || paysLater(method)) ? 'gift_card' : method);
-  return { view, rest, provider, pay };
+  return { view, rest, isFree, provider, pay };
 }
 
 /** @param {{ order: any, token?: string, onChange: () => Promise<unknown> }} props */

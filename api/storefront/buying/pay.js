@@ -13,7 +13,7 @@ import { HuabeiChoice } from './huabei.js';
 import { ibanIn, splitAtIbans } from './iban.js';
 import { hasNoDelivery } from './order-status.js';
 import { Countdown, Failure, Notice, useAction } from './page.js';
-import { flashSalesIn, paymentMethod, slowTransferText } from './payment.js';
+import { depositTerms, flashSalesIn, paymentMethod, slowTransferText } from './payment.js';
 import { QrCode } from './qr-code.js';
 import { failureText } from './reasons.js';
 import {
@@ -44,9 +44,7 @@ export function Due({ bank, transfers, cash, giftCards, ...props }) {
   const { order } = props;
   const { status, deadlines = {}, payment_provider: provider, amount_due: due = order.totals.grand_total } = order;
   const amount = money(due);
-  const terms = order.deposit_refundable
-    ? t('If you don’t pay the balance in time, we refund your deposit.')
-    : t('If you cancel or don’t pay the balance in time, you lose your deposit.');
+  const terms = depositTerms(order.deposit_refundable);
   if (status === 'DEPOSIT_PAID') {
     const { amount: balance, from, until } = order.payments[1];
     return html`
@@ -78,7 +76,7 @@ export function Due({ bank, transfers, cash, giftCards, ...props }) {
   const reference = order.short_no ?? order.order_no;
   // Nor has a manual order. Its buyer chooses among all methods here, as after a gift card.
   const takesCards = giftCards !== undefined;
-  const choosesHere = isFirst && (order.manual || (takesCards && !provider && !order.replaces));
+  const choosesHere = isFirst ? order.manual || (takesCards && !provider && !order.replaces) : provider === 'gift_card';
   /** @type {(string | false)[]} */
   const later = choosesHere
     ? [transfers !== undefined && 'bank_transfer', cash !== undefined && !kind && 'cash_on_delivery']

@@ -20,6 +20,12 @@ export const lateTransferText = () =>
     'If your transfer arrives late, we’ll accept it if we can still supply the order at this price. Otherwise we’ll send the money back.',
   );
 
+/** @param {boolean} isRefundable */
+export const depositTerms = isRefundable =>
+  isRefundable
+    ? t('If you don’t pay the balance in time, we refund your deposit.')
+    : t('If you cancel or don’t pay the balance in time, you lose your deposit.');
+
 export const slowTransferText = () => `${t('A transfer usually takes longer than a flash sale allows.')} ${lateTransferText()}`;
 
 /**
@@ -40,10 +46,10 @@ export function paymentChoice({ quote, payment_methods, unavailable_payment_meth
   return { payments: fitting, refused: [...refused, ...slow] };
 }
 
-/** Describes a method, and whether the wallet is short of the first payment. @param {string} id @param {any} bill */
+/** Describes a method, and whether the wallet is short of the next payment. @param {string} id @param {any} bill */
 export function paymentMethod(id, bill, isShipped = true) {
   const deposit = bill?.payments?.[0]?.amount;
-  const due = deposit ?? bill?.amount_due ?? bill?.totals.grand_total;
+  const due = bill?.amount_due ?? deposit ?? bill?.totals.grand_total;
   const balance = walletBalance(due?.currency);
   const { label = id, instructions = '' } = ownMethod(id);
   const [icon, title, note] = {

@@ -49,11 +49,12 @@ impl Priced {
         self.tax.as_ref().is_some_and(|tax| tax.flags.contains(&TaxFlag::AboveMaximum))
     }
 
-    /// Returns the total without the gift cards in it. `None` for a presale, whose payments cannot be divided.
-    pub fn payable_by_cards(&self) -> Option<Money> {
+    /// Returns the total without the gift cards in it. In a presale, it is at most the deposit.
+    pub fn payable_by_cards(&self) -> Money {
         let bill = &self.bill;
         let cards_minor: i64 = self.gift_card_lines.iter().map(|id| bill.lines[*id as usize - 1].payable_minor).sum();
-        bill.presale.is_none().then(|| Money::new(bill.grand_total().minor - cards_minor, bill.currency))
+        let deposit_minor = bill.presale.as_ref().map_or(i64::MAX, |presale| presale.deposit_minor);
+        Money::new((bill.grand_total().minor - cards_minor).min(deposit_minor), bill.currency)
     }
 
     /// Returns the one of [`Self::agent_prices`] for a line, counted from 0. Gifts follow the

@@ -45,10 +45,10 @@ const page = usePage(
 
 const quote = computed(() => cart.value?.quote);
 const total = computed(() => quote.value?.totals.grand_total);
-const rest = computed(() => total.value && { ...total.value, amount: total.value.amount - cards.covered });
-const due = computed(() => quote.value?.payments[0]?.amount ?? rest.value);
+const first = computed(() => quote.value?.payments[0]?.amount ?? total.value);
+const due = computed(() => first.value && { ...first.value, amount: first.value.amount - cards.covered });
 const balance = computed(() => quote.value?.payments[1]);
-const isFree = computed(() => rest.value?.amount === 0);
+const isFree = computed(() => (cards.covered ? due : total).value?.amount === 0);
 const needsAddress = computed(() => cart.value?.has_goods_to_ship || cart.value?.needs_country);
 const methods = computed(() => usableMethods(cart.value?.payment_methods ?? [], due.value, cart.value?.own_payment_methods));
 const method = computed(() => chosenMethod(methods.value, wantedMethod.value));
@@ -96,7 +96,7 @@ async function submit() {
   }
 
   const chosen = isFree.value ? undefined : method.value;
-  const restAfterCards = cards.covered ? rest.value : undefined;
+  const restAfterCards = cards.covered ? due.value : undefined;
   const details = {
     address: needsAddress.value ? address : undefined,
     billing: fapiao.value && { fapiao: fapiao.value },
@@ -215,6 +215,7 @@ async function submit() {
         <GiftCardFace v-for="card in cards.entered" :key="card.code!" :card="card">
           <button class="btn small" @click="cards.remove(card)">移除</button>
         </GiftCardFace>
+        <view v-if="cards.covered && cart?.deposit_refundable === false" class="small dim">取消订单或逾期未付尾款，定金不退</view>
       </view>
       <MethodList v-if="quote && !isFree" :methods="methods" :chosen="method" @choose="wantedMethod = $event" />
       <view v-if="page.data.consent" class="card row small">

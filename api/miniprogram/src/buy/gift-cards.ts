@@ -33,8 +33,8 @@ export function useGiftCards() {
   /** Returns whether only the `rest` that the buyer has seen is left to pay. */
   async function pay(order_no: string, rest: number, method?: PaymentMethod): Promise<boolean> {
     for (const card of entered.value) {
-      const { amount_due } = await payByCard(order_no, card);
-      if (!amount_due?.amount) return true;
+      const { amount_due, status } = await payByCard(order_no, card);
+      if (!amount_due?.amount || ['DEPOSIT_PAID', 'AWAITING_BALANCE'].includes(status)) return true;
       if (amount_due.amount > rest) continue;
 
       if (method && followsCards(method)) await call('POST /payments', { body: { order_no, provider: method } });

@@ -83,7 +83,8 @@ async function pay() {
 
 watch(order, first => {
   const isAsChosen = (first?.payment_provider ?? 'balance') === method.value || !due.value?.amount;
-  if (page.query.now && isDue.value && isAsChosen) action.run(pay);
+  // In the checkout, the buyer has agreed to pay only the deposit.
+  if (page.query.now && isDue.value && !isBalance.value && isAsChosen) action.run(pay);
   page.query.now = undefined;
 });
 </script>

@@ -392,6 +392,10 @@ async fn a_part_of_a_deposit_returns_and_no_card_pays_a_balance_early() {
     let shop = CardShop::open().await;
     shop.open_presale(3_600_000).await;
     let code = shop.issue(50).await;
+    let guest = Shopper::guest(&shop.bench).await;
+    let cart = guest.put(&shop.tea, 2).await;
+    assert_eq!(json!([cart["payable_by_gift_cards"], cart["deposit_refundable"]]), json!([money(400), false]));
+
     let order = shop.place(1, 0).await;
     shop.redeem(&order, &code).await.expect(200);
     shop.cancel(&order).await.expect(200);

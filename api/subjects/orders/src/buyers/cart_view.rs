@@ -25,7 +25,7 @@ use agora_domain::{
     fields::{FieldOwner, FieldValues, OwnFields},
     order::PaymentMethod,
     payments::ShownPaymentMethod,
-    pricing::ShippingMethod,
+    pricing::{MissedBalance, ShippingMethod},
     shop::{MethodObstacle, ShippedGoods},
     time::Timestamp,
 };
@@ -95,9 +95,12 @@ pub struct CartView<'a> {
     /// The texts of the methods in both lists that the shop has defined.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     own_payment_methods: Vec<ShownPaymentMethod>,
-    /// The part of the total that gift cards can pay. Absent if the shop has none, or in a presale.
+    /// The part of the total, or of a presale's deposit, that gift cards can pay. Absent if the shop has none.
     #[serde(skip_serializing_if = "Option::is_none")]
     payable_by_gift_cards: Option<MoneyView>,
+    /// Only in a presale: whether the deposit is paid back if the balance is never paid.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    deposit_refundable: Option<bool>,
     /// What the buyer should know before the checkout. Exceeded limits are in `quote.warnings`.
     warnings: Vec<CartWarning>,
 }
@@ -231,8 +234,9 @@ pub fn show_priced(call: &Call, prices: CartPrices, stored: StoredCart, success:
     let case = priced.quote.as_ref().map(|quote| quote.payment_case(&rules));
     let (mut payment_methods, mut unavailable_payment_methods) = (Vec::new(), Vec::new());
     let mut own_payment_methods = Vec::new();
+    let missed_balance = priced.quote.as_ref().and_then(|quote| Some(quote.priced.bill.presale.as_ref()?.missed));
     let payable_by_gift_cards =
-        priced.quote.as_ref().filter(|_| view.has_gift_cards()).and_then(|quote| quote.priced.payable_by_cards());
+        priced.quote.as_ref().filter(|_| view.has_gift_cards()).map(|quote| quote.priced.payable_by_cards());
     for &method in &rules.checkout.payment_methods {
         if (is_guest && method == PaymentMethod::Balance) || !is_connected(&call.api, view, method)? {
             continue;
@@ -282,6 +286,7 @@ pub fn show_priced(call: &Call, prices: CartPrices, stored: StoredCart, success:
         unavailable_payment_methods,
         own_payment_methods,
         payable_by_gift_cards: payable_by_gift_cards.map(MoneyView::from),
+        deposit_refundable: missed_balance.map(|missed| missed == MissedBalance::Refund),
         warnings,
         status: cart.status,
         email: cart.email.and_then(|email| call.caller.shown_cart_email(email)),
