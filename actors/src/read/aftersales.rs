@@ -323,7 +323,7 @@ impl ReadView {
         // Another variant has a flash sale of its own, and its sale price can be in another list.
         let dates = first.terms_dates();
         let mut lines = (1_u32..).zip(&dates.lines);
-        if let Some((_, date)) = lines.find(|(id, _)| first.buyer_price_minor(*id) != first.list_price_minor(*id)) {
+        if let Some((_, date)) = lines.find(|(id, _)| first.is_from_sale(*id)) {
             let present = rules.pricing.set();
             let lists = self.all_as_of(date.index, &present.price_lists)?;
             at_sale.price_lists = lists.into_iter().chain(at_sale.price_lists).collect();

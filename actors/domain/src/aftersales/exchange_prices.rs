@@ -165,6 +165,11 @@ impl ExchangePrices {
 }
 
 impl Order {
+    /// Whether the buyer has got a line, which must exist, for another price than its SKU's own.
+    pub fn is_from_sale(&self, line_id: u32) -> bool {
+        self.buyer_price_minor(line_id) != self.list_price_minor(line_id)
+    }
+
     /// Returns the price at which the buyer has got a unit of a line, which must exist. A price that
     /// staff have set counts as a discount.
     pub fn buyer_price_minor(&self, line_id: u32) -> i64 {

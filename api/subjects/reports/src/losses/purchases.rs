@@ -32,7 +32,8 @@ pub fn losses(
         let Some(first) = rows.order_with_originals(*id)?.pop().filter(|first| seen.insert(first.id)) else {
             continue;
         };
-        let purchase = shipped_order(rows, Arc::unwrap_or_clone(first), rules, &mut read)?;
+        let has_sale = (1..=first.lines.len() as u32).any(|line_id| first.is_from_sale(line_id));
+        let purchase = shipped_order(rows, Arc::unwrap_or_clone(first), has_sale.then_some(rules), &mut read)?;
         if read > LOSS_ORDERS_MAX {
             return Ok((losses, false));
         }
@@ -42,7 +43,8 @@ pub fn losses(
 }
 
 /// Adds the number of orders to `read`. The result lacks cases once that is beyond the limit.
-fn shipped_order(rows: &ReadView, order: Order, rules: &ShopRules, read: &mut usize) -> Result<ShippedOrder> {
+/// Only a purchase from a sale needs the `rules`.
+fn shipped_order(rows: &ReadView, order: Order, rules: Option<&ShopRules>, read: &mut usize) -> Result<ShippedOrder> {
     *read += 1;
     let mut cases = Vec::new();
     let mut reversals = Vec::new();
@@ -82,7 +84,7 @@ fn ended_case(
     rows: &ReadView,
     case: Aftersale,
     opening_index: Option<u64>,
-    rules: &ShopRules,
+    rules: Option<&ShopRules>,
     read: &mut usize,
 ) -> Result<EndedCase> {
     let mut prices = BTreeMap::new();
@@ -133,17 +135,12 @@ fn sale_surcharges_minor(
     rows: &ReadView,
     case: &Aftersale,
     own_prices: &BTreeMap<SkuId, Money>,
-    rules: &ShopRules,
+    rules: Option<&ShopRules>,
 ) -> Result<BTreeMap<u32, i64>> {
     let mut surcharges = BTreeMap::new();
-    let orders = rows.order_with_originals(case.order_id)?;
-    let is_from_sale = orders.last().is_some_and(|first| {
-        (1..=first.lines.len() as u32).any(|id| first.buyer_price_minor(id) != first.list_price_minor(id))
-    });
-    if !is_from_sale {
-        return Ok(surcharges);
-    }
+    let Some(rules) = rules else { return Ok(surcharges) };
 
+    let orders = rows.order_with_originals(case.order_id)?;
     let prices = rows.exchange_prices(&orders, rules, orders[0].created_ms())?;
     for line in &case.lines {
         let new = line.exchange.as_ref().and_then(|exchange| own_prices.get_key_value(&exchange.sku_id));
