@@ -2,7 +2,11 @@
 
 use agora_domain::time::DAY_MS;
 
-use super::{privacy::import_customers, restock::set_address, *};
+use super::{
+    privacy::{import_customers, rows_with},
+    restock::set_address,
+    *,
+};
 use crate::tests::{
     mailbox::{Mail, Mailbox},
     reconciliations::shiftable_world,
@@ -226,6 +230,54 @@ async fn a_link_stops_the_address_that_it_was_sent_to_after_the_customer_has_got
     shop.bench.send(one_click(&url)).await.expect(202);
     assert_eq!(column(&shop.export("&declined=1").await, "email"), json!([ADA]));
     assert_eq!(column(&shop.export("").await, "email"), json!(["new@example.com"]));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_link_does_not_store_an_erased_address_again() {
+    let shop = MailingShop::start().await;
+    let bench = &shop.bench;
+    shop.subscribe(ADA).await;
+    let of_guest = text(&shop.export("").await[0]["unsubscribe_url"]);
+    let (ada, _) = Shopper::customer(bench, ADA).await;
+    shop.verify(&ada).await;
+    let of_customer = text(&shop.export("").await[0]["unsubscribe_url"]);
+
+    ada.send(post("/api/v2/me/erase", json!({"current_password": PASSWORD}))).await.expect(202);
+    bench.until("/api/v2/erasures", |page| page["data"][0]["completed_at"].is_string()).await;
+    for url in [&of_guest, &of_customer] {
+        bench.send(one_click(url)).await.expect(202);
+    }
+    assert_eq!(rows_with(bench, &[ADA.as_bytes()]), [""; 0]);
+
+    import_customers(bench, "Ada,L,ada@example.com,yes,0,0\n").await;
+    bench.send(one_click(&of_customer)).await.expect(202);
+    assert_eq!(column(&shop.export("&declined=1").await, "email"), json!([ADA]));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_verified_customer_alone_ends_a_refusal_and_needs_a_link_only_to_renew_a_proof() {
+    let shop = MailingShop::start().await;
+    let (ada, id) = Shopper::customer(&shop.bench, ADA).await;
+    shop.verify(&ada).await;
+    let choose = async |accepts: bool| {
+        let request = change("/api/v2/me/profile", json!({"accepts_marketing": accepts}));
+        ada.send(request).await.expect(200)["accepts_marketing"].take()
+    };
+
+    choose(false).await;
+    shop.bench.write(change(&format!("/api/v2/customers/{id}"), json!({"accepts_marketing": true}))).await.expect(200);
+    assert_eq!(shop.export("").await, json!([]));
+    assert_eq!(choose(true).await, true);
+    assert_eq!(column(&shop.export("").await, "consent"), json!(["ACCOUNT"]));
+
+    shop.subscribe(ADA).await;
+    choose(false).await;
+    assert_eq!(choose(true).await, false);
+
+    let disable = ask(Method::PUT, "/api/v2/config/newsletter").json(&json!({"enabled": false}));
+    shop.bench.write(disable.header("if-match", "*")).await.expect(200);
+    assert_eq!(choose(true).await, true);
+    assert_eq!(column(&shop.export("").await, "email"), json!([ADA]));
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -29,7 +29,7 @@ use agora_api_base::{
         text::Text,
         time::Time,
     },
-    shared::buyers::mail_consent::follow_refusal,
+    shared::buyers::mail_consent::follow_choice,
     shared::{
         account_kind::{ACCOUNT_KINDS, account_kind},
         settings::settings_in,
@@ -422,7 +422,7 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
     customer_fields::check_change(&call, Some(id.0), &fields).await?;
     let written = perform(&call, id, &action, &action).await?;
     if given.accepts_marketing.0 == Some(false) {
-        follow_refusal(&call, id, &written).await?;
+        follow_choice(&call, id, &written).await?;
     }
     show_changed(&call, id, &written).await
 }

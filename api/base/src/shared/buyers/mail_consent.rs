@@ -86,21 +86,26 @@ impl MailConsent {
         Ok(orders)
     }
 
-    /// Stores a decision, and in the same transaction `accepts_marketing` of the accounts.
     pub async fn store(&self, call: &Call, next: &Subscriber) -> ApiResult<()> {
-        let stored = self.subscriber.as_ref().map(|(document, _)| document);
         let content = json_text(next);
+        let operation = if self.subscriber.is_some() {
+            DocumentOperation::Put(content)
+        } else {
+            DocumentOperation::Create(content)
+        };
+        self.write(call, operation, next.status == SubscriberStatus::Subscribed).await
+    }
+
+    /// Changes the subscriber, and in the same transaction `accepts_marketing` of the accounts.
+    async fn write(&self, call: &Call, operation: DocumentOperation, accepts: bool) -> ApiResult<()> {
+        let stored = self.subscriber.as_ref().map(|(document, _)| document);
         let mut requests = vec![DocumentRequest {
             kind: Subscriber::KIND.number,
             id: stored.map(|document| document.id),
             if_version: stored.map(|document| document.version),
-            operation: if stored.is_some() {
-                DocumentOperation::Put(content)
-            } else {
-                DocumentOperation::Create(content)
-            },
+            operation,
         }];
-        let patch = json!({"accepts_marketing": next.status == SubscriberStatus::Subscribed}).to_string();
+        let patch = json!({"accepts_marketing": accepts}).to_string();
         requests.extend(self.accounts.iter().map(|account| DocumentRequest {
             kind: Customer::KIND.number,
             id: Some(account.account_id.0),
@@ -125,26 +130,46 @@ impl MailConsent {
         };
         self.store(call, &next).await
     }
+
+    /// Returns whether it has ended an unsubscription. A proof is renewed by a link, if the shop sends those.
+    async fn resume(&self, call: &Call, sends_links: bool) -> ApiResult<bool> {
+        let Some((_, stored)) = &self.subscriber else { return Ok(false) };
+        if stored.proof.is_none() {
+            self.write(call, DocumentOperation::Remove, true).await?;
+        } else if self.is_declined() && !sends_links {
+            self.store(call, &Subscriber { status: SubscriberStatus::Subscribed, ..stored.clone() }).await?;
+        } else {
+            return Ok(false);
+        }
+        Ok(true)
+    }
 }
 
-/// Ends the subscription of an account that has just declined offers. Otherwise it would count again
-/// when the account gets another address.
-pub async fn follow_refusal(call: &Call, account: AccountId, written: &Written) -> ApiResult<()> {
+/// Applies the `accepts_marketing` that an account has just got to its address. There a refusal outlasts
+/// a restore, an import and a change of the account's address. Returns whether an unsubscription has ended.
+pub async fn follow_choice(call: &Call, account: AccountId, written: &Written) -> ApiResult<bool> {
     if call.require_level(TERMS_LEVEL).is_err() {
-        return Ok(());
+        return Ok(false);
     }
 
     let follow = async {
         let view = read(&call.api, Consistency::Local, Some(written.index)).await?;
-        let declining = view.content::<Customer>(account.0)?.filter(|one| one.accepts_marketing == Some(false));
-        let Some(email) = declining.and_then(|customer| customer.email) else { return Ok(()) };
+        let Some(customer) = view.content::<Customer>(account.0)? else { return Ok(false) };
+        let Some((email, accepts)) = customer.email.zip(customer.accepts_marketing) else { return Ok(false) };
 
         let consent = MailConsent::of(&view, &email)?;
         let is_by_shop = call.caller.person().ok() != Some(account.0);
-        if consent.subscriber.is_some() && (is_by_shop || consent.is_declined()) {
+        let is_by_reader = !is_by_shop && customer.email_verified;
+        let has_newsletter = offers_newsletter(&call.api, &view)?;
+        if accepts {
+            return Ok(is_by_reader && consent.resume(call, has_newsletter).await?);
+        }
+
+        let ends_subscription = consent.subscriber.is_some() && (is_by_shop || consent.is_declined());
+        if ends_subscription || (is_by_reader && has_newsletter) {
             consent.unsubscribe(call).await?;
         }
-        ApiResult::Ok(())
+        ApiResult::Ok(false)
     };
     follow.await.map_err(|problem| Box::new(Problem { applied: WasApplied::Unknown, ..*problem }))
 }

@@ -184,7 +184,7 @@ impl MessageSender {
         variables.stop_link = is_restock.then(|| restock::mail::stop_link(&self.api, &recipient, language));
         let mut unsubscribe_url = None;
         if is_advertising {
-            let link = newsletter::unsubscribe::StopLink::new(&self.api, &recipient);
+            let link = newsletter::unsubscribe::StopLink::new(&self.api, &recipient, message.customer_id);
             variables.stop_link = Some(link.page(language));
             unsubscribe_url = settings_in(view, &self.api.shop)?.public_url.map(|origin| link.url(&origin));
         }

@@ -74,7 +74,8 @@ async fn export(call: Call) -> ApiResult<Reply> {
                 && let Some(source) = source_of(&consent)
             {
                 reader.count_buyer(id);
-                let url = origin.as_deref().map(|origin| StopLink::new(&api, &consent.email).url(origin));
+                let account = consent.accounts.first().map(|account| account.account_id);
+                let url = origin.as_deref().map(|origin| StopLink::new(&api, &consent.email, account).url(origin));
                 file.row(&cells(view, consent, source, url.unwrap_or_default())?)?;
             }
         }

@@ -13,7 +13,7 @@ use agora_api_base::{
     shared::buyers::mail_consent::MailConsent,
     state::ApiState,
 };
-use agora_domain::shop::ShopLanguage;
+use agora_domain::{AccountId, Uid, buyers::Customer, shop::ShopLanguage};
 use serde_json::json;
 
 use crate::restock::unsubscribe::{UnsubscribePage, lead_to, parameter};
@@ -38,8 +38,9 @@ pub struct StopLink {
 }
 
 impl StopLink {
-    pub fn new(api: &ApiState, email: &str) -> Self {
-        Self { token: api.tokens.address_token(TOKEN_PURPOSE, email) }
+    pub fn new(api: &ApiState, email: &str, account: Option<AccountId>) -> Self {
+        let account = account.map(|account| account.0.to_string()).unwrap_or_default();
+        Self { token: api.tokens.address_token(TOKEN_PURPOSE, &format!("{account} {email}")) }
     }
 
     pub fn page(&self, language: ShopLanguage) -> String {
@@ -51,20 +52,31 @@ impl StopLink {
     }
 }
 
-fn address_in(call: &Call) -> ApiResult<String> {
-    let email = call.api.tokens.linked_address(TOKEN_PURPOSE, call.query()?.get("token").unwrap_or_default());
-    email.ok_or_else(|| Problem::new(Code::LinkExpired, "the link is not valid: use that of the latest e-mail"))
+/// Returns the address of a link, and the account that had it at that time.
+fn recipient_in(call: &Call) -> ApiResult<(String, Option<AccountId>)> {
+    let invalid = || Problem::new(Code::LinkExpired, "the link is not valid: use that of the latest e-mail");
+    let text = call.api.tokens.linked_address(TOKEN_PURPOSE, call.query()?.get("token").unwrap_or_default());
+    let (account, email) = text.as_deref().and_then(|text| text.split_once(' ')).ok_or_else(invalid)?;
+    Ok((email.to_owned(), account.parse::<Uid>().ok().map(AccountId)))
 }
 
 /// It is not counted as a write of its network, because one mail provider sends the clicks of many readers.
 async fn unsubscribe(call: Call) -> ApiResult<Reply> {
-    let email = address_in(&call)?;
+    let (email, account) = recipient_in(&call)?;
     let view = read(&call.api, Consistency::Linearizable, None).await?;
-    MailConsent::of(&view, &email)?.unsubscribe(&call).await?;
+    let consent = MailConsent::of(&view, &email)?;
+    let owner = account.map_or(Ok(None), |account| view.content::<Customer>(account.0))?;
+
+    // An erased address gets no offers, and must not be stored again.
+    let is_known = consent.subscriber.is_some() || !consent.accounts.is_empty();
+    if is_known || owner.is_some_and(|owner| owner.erased_at.is_none()) {
+        consent.unsubscribe(&call).await?;
+    }
     Ok(Reply::json(Success::Accepted, &json!({})))
 }
 
 async fn open(call: Call) -> ApiResult<Reply> {
-    let link = StopLink::new(&call.api, &address_in(&call)?);
+    let (email, account) = recipient_in(&call)?;
+    let link = StopLink::new(&call.api, &email, account);
     Ok(lead_to(format!("/account#unsubscribe={}", link.token)))
 }

@@ -11,7 +11,7 @@ use agora_api_base::{
         reply::Reply,
         text::Text,
     },
-    shared::buyers::mail_consent::{MailConsent, follow_refusal},
+    shared::buyers::mail_consent::{MailConsent, follow_choice},
 };
 use agora_domain::{
     AccountId,
@@ -182,9 +182,11 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
     let view = call.api.shop.read_local()?;
     let written = change::<Customer>(&call, call.caller.person()?.into(), None, operation).await?;
     let mut body = ProfileView::new(&call, &view, written_document(&written)?.read()?)?;
-    if given.accepts_marketing.0 == Some(false) {
-        follow_refusal(&call, body.id.0, &written).await?;
-        body.accepts_marketing = Some(false);
+    if let Some(accepts) = given.accepts_marketing.0 {
+        let has_resumed = follow_choice(&call, body.id.0, &written).await?;
+        if has_resumed || !accepts {
+            body.accepts_marketing = Some(accepts);
+        }
     }
     Ok(Reply::json(Success::Ok, &body).written(written.index, written.replayed))
 }
