@@ -119,6 +119,22 @@ async fn an_order_without_the_link_is_not_recovered_and_one_click_stops_all_offe
     assert_eq!(shop.mailing.export("").await, json!([]));
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn the_log_shows_the_address_of_a_guest_only_to_readers_of_customers() {
+    let shop = RemindingShop::start().await;
+    let bench = &shop.mailing.bench;
+    shop.cart(ADA, &shop.tea, 2).await;
+    shop.first_mail().await;
+    let key = post("/api/v2/api-keys", json!({"name": "Log", "permissions": ["notifications:read"]}));
+    let key = text(&bench.write(key).await.expect(201)["secret"]);
+
+    for scene in ["newsletter.confirm", "cart.reminder"] {
+        let log = get(&format!("/api/v2/notifications?scene={scene}"));
+        assert_eq!(column(&bench.send(log.clone()).await.expect(200)["data"], "recipient"), json!([ADA]));
+        assert_eq!(column(&bench.send(with(log, &key)).await.expect(200)["data"], "recipient"), json!([null]));
+    }
+}
+
 /// #166 and #181: reminders after an order.
 #[tokio::test(flavor = "multi_thread")]
 async fn only_a_confirmed_address_with_something_left_to_buy_is_reminded() {

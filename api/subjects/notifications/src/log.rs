@@ -121,7 +121,15 @@ struct NotificationContent {
 pub fn shown(call: &Call, view: &ReadView, document: &Document, message: &Notification) -> ApiResult<NotificationView> {
     let address = address_of(view, message)?;
     let is_to_customer = message.customer_id.is_some()
-        || matches!(message.scene, Scene::SignInCode | Scene::GiftCardIssued)
+        || matches!(
+            message.scene,
+            Scene::SignInCode
+                | Scene::GiftCardIssued
+                | Scene::NewsletterConfirm
+                | Scene::CartReminder
+                | Scene::StockConfirm
+                | Scene::StockBack
+        )
         || message.scene.is_about_revocation();
     let may_know = !is_to_customer || call.may(Permission::CustomersRead);
     let recipient = address.clone().filter(|_| may_know).map(|address| match message.medium {
