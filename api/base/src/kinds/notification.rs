@@ -7,7 +7,7 @@ use agora_domain::{
     calls::{CallAttempts, ERROR_CHARS_MAX},
     document::{
         AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, DocumentOperation, DocumentRequest, Due,
-        ListKey, PersonalData, TERMS_LEVEL, to_json,
+        ListKey, PersonalData, to_json,
     },
     id::{AccountId, OrderId, PrefixedId, Uid},
     json_text::optional_id,
@@ -21,7 +21,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     channel::NotificationChannel,
-    scene::{Audience, Scene},
+    scene::{Audience, MESSAGE_ADDITIONS, Scene},
 };
 
 /// Time for which a notification is kept, in milliseconds.
@@ -336,21 +336,7 @@ impl DocumentBody for Notification {
         read_permission: Permission::NotificationsRead,
         audit_topic: AuditTopic::Customers,
         level: AUDIT_LEVEL,
-        additions: &[
-            ("medium=ALIPAY", TERMS_LEVEL),
-            ("scene=revocation.received", TERMS_LEVEL),
-            ("scene=revocation.declined", TERMS_LEVEL),
-            ("scene=gift_card.issued", TERMS_LEVEL),
-            ("scene=stock.confirm", TERMS_LEVEL),
-            ("scene=newsletter.confirm", TERMS_LEVEL),
-            ("scene=cart.reminder", TERMS_LEVEL),
-            ("scene=invoice.issued", TERMS_LEVEL),
-            ("scene=order.vat_kept", TERMS_LEVEL),
-            ("scene=review.request", TERMS_LEVEL),
-            ("scene=automation.buyer", TERMS_LEVEL),
-            ("scene=automation.staff", TERMS_LEVEL),
-            ("scene=aftersale.requested", TERMS_LEVEL),
-        ],
+        additions: MESSAGE_ADDITIONS,
         personal_data: Some(&PersonalData {
             owners: "customer_id staff_id",
             email: Some("address"),

@@ -4,6 +4,23 @@ use agora_domain::document::{AUDIT_LEVEL, TERMS_LEVEL};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+/// The media and scenes that are newer than messages and templates, with their feature levels.
+pub(super) const MESSAGE_ADDITIONS: &[(&str, u32)] = &[
+    ("medium=ALIPAY", TERMS_LEVEL),
+    ("scene=revocation.received", TERMS_LEVEL),
+    ("scene=revocation.declined", TERMS_LEVEL),
+    ("scene=gift_card.issued", TERMS_LEVEL),
+    ("scene=stock.confirm", TERMS_LEVEL),
+    ("scene=newsletter.confirm", TERMS_LEVEL),
+    ("scene=cart.reminder", TERMS_LEVEL),
+    ("scene=invoice.issued", TERMS_LEVEL),
+    ("scene=order.vat_kept", TERMS_LEVEL),
+    ("scene=review.request", TERMS_LEVEL),
+    ("scene=automation.buyer", TERMS_LEVEL),
+    ("scene=automation.staff", TERMS_LEVEL),
+    ("scene=aftersale.requested", TERMS_LEVEL),
+];
+
 /// Who receives the messages of a scene.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use agora_domain::{
     check::{Check, FieldFault},
-    document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction, TERMS_LEVEL},
+    document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction},
     messages::Medium,
     people::{AuditTopic, Permission},
     pricing::CheckedRule,
@@ -16,7 +16,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    scene::{Audience, Scene},
+    scene::{Audience, MESSAGE_ADDITIONS, Scene},
     template_text::{LINK_VARIABLE, TemplateText, has_link_variable, scene_variables},
 };
 
@@ -201,21 +201,7 @@ impl DocumentBody for NotificationTemplate {
         read_permission: Permission::NotificationsRead,
         audit_topic: AuditTopic::Settings,
         level: AUDIT_LEVEL,
-        additions: &[
-            ("medium=ALIPAY", TERMS_LEVEL),
-            ("scene=revocation.received", TERMS_LEVEL),
-            ("scene=revocation.declined", TERMS_LEVEL),
-            ("scene=gift_card.issued", TERMS_LEVEL),
-            ("scene=stock.confirm", TERMS_LEVEL),
-            ("scene=newsletter.confirm", TERMS_LEVEL),
-            ("scene=cart.reminder", TERMS_LEVEL),
-            ("scene=invoice.issued", TERMS_LEVEL),
-            ("scene=order.vat_kept", TERMS_LEVEL),
-            ("scene=review.request", TERMS_LEVEL),
-            ("scene=automation.buyer", TERMS_LEVEL),
-            ("scene=automation.staff", TERMS_LEVEL),
-            ("scene=aftersale.requested", TERMS_LEVEL),
-        ],
+        additions: MESSAGE_ADDITIONS,
         personal_data: None,
     };
     type Action = NoAction;

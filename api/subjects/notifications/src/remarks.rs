@@ -13,8 +13,7 @@ pub fn remarks(message: &Notification, order: &Order, numbers: &OrderNumbering, 
     let text = |key| default_text(language, "words", key);
     let naming = |key, other| text(key).replace("{{order_no}}", &numbers.number_of(other));
 
-    let has_new_total =
-        order.parts.iter().any(|(_, part)| matches!(part, Part::Replaced { total, .. } if *total != order.total));
+    let has_new_total = order.parts.iter().any(|(_, part)| replaces_total(order, part));
     let has_new_number = message.scene == Scene::OrderShipped && message.detail.as_deref() == Some(NEW_NUMBER);
     let awaits_refund = matches!(message.scene, Scene::OrderCancelled | Scene::AftersaleUpdated)
         && (order.status() == OrderStatus::Refunding || !order.open_payouts().is_empty());
@@ -27,6 +26,11 @@ pub fn remarks(message: &Notification, order: &Order, numbers: &OrderNumbering, 
         account_request(order, language).filter(|_| awaits_refund),
     ];
     all.into_iter().flatten().collect()
+}
+
+/// Whether a part records an edit before which the order had another total.
+pub fn replaces_total(order: &Order, part: &Part) -> bool {
+    matches!(part, Part::Replaced { total, .. } if *total != order.total)
 }
 
 /// Not every bank shows the account from which a transfer came, and cash has none.

@@ -30,7 +30,7 @@ use crate::{
     gift_cards,
     invoices::announcement,
     missed::READ_MAX,
-    remarks::NEW_NUMBER,
+    remarks::{NEW_NUMBER, replaces_total},
 };
 
 const REFUND_SUCCEEDED: &str = "payment.refund.succeeded";
@@ -179,7 +179,7 @@ fn of_order(
         all.push(occasion(Scene::OrderConfirmed));
     }
     let has_new_total = matches!(event.parts(), [Part::PartialReceipt(_), Part::PaidByCard(_), ..])
-        || order.parts_of(step).any(|part| matches!(part, Part::Replaced { total, .. } if *total != order.total));
+        || order.parts_of(step).any(|part| replaces_total(&order, part));
     if let Some(own) = order.payment_method().filter(|method| method.is_own() && awaits_transfer(&order)) {
         // The text of the bank details would be wrong, so a confirmation has the method's instructions.
         let chosen = (1..=step).find(|at| order.parts_of(*at).any(|part| *part == Part::PaymentMethod(own)));
