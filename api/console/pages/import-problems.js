@@ -27,6 +27,7 @@ const causes = () => ({
   COLUMN_SKIPPED: t('This column is left out because of the chosen options, or a missing permission.'),
   CONSENT_WITHDRAWN: t('The customer has withdrawn the consent to marketing.'),
   CURRENCY_MISMATCH: t('The price is in another currency than the existing one.'),
+  CUSTOMER_BLOCKED: t('A new customer with this status cannot order. Remove the column if it means something else.'),
   CUSTOMER_DIFFERS: t('The shop has this customer already, and keeps its own values.'),
   CUSTOMER_REPLACED: t(
     'The file replaces the name, the telephone number or the default address, which a stranger may have entered.',
@@ -106,6 +107,7 @@ const causes = () => ({
   SEVERAL_PARCELS: t('The order needs several parcels. Ship it on its page.'),
   SHEET_JOINED: t('The rows of this sheet or file are imported.'),
   SHEET_LEFT_OUT: t('This sheet is hidden or has other columns, and is not imported.'),
+  SKU_OF_OTHER_PRODUCT: t('The SKU belongs to another product.'),
   STOCK_CHANGED: t('The stock has changed since the file was exported. Count again.'),
   STOCK_ELSEWHERE: t(
     'The SKU has received units at another location, so these are not booked. Transfer them, or import a table with SKU, location and stock.',
@@ -131,7 +133,9 @@ const causes = () => ({
   UNKNOWN_SKU: t('There is no such SKU.'),
   UNKNOWN_TAX_CLASS: t('The shop has no tax class of this name. Add it before you sell the product.'),
   UNKNOWN_WORD: t('This word is not known.'),
-  VALUES_KEPT: t('Existing SKUs, categories and translations keep their values. To set stock and prices, import a table of changes.'),
+  VALUES_KEPT: t(
+    'Existing SKUs, categories and translations keep their values. To set stock and prices, import a table of changes.',
+  ),
   WALLET_NOT_CREDITED: t(
     'An import credits no money. This is the sum of the wallets in the file. Credit what is missing with “Change wallet” on each customer’s page.',
   ),
@@ -139,12 +143,14 @@ const causes = () => ({
 });
 
 /** @param {Issue} issue */
-function cause({ code, cause, value }) {
+function cause({ code, cause, value, message }) {
+  if (code === 'INVALID_AMOUNT' && /\d[.,]\d/.test(value) && message.includes('with a decimal')) {
+    return t('The prices of this file are written like {example}.', { example: message.includes('comma') ? '9,90' : '9.90' });
+  }
   if (cause === 'LEADING_ZEROS') {
     return t('There is no such SKU, but there is {code}, without the leading zeros.', { code: value.replace(/^0+/, '') });
   }
-  if (cause === 'SKU_OF_OTHER_PRODUCT') return t('The SKU belongs to another product.');
-  return causes()[code] ?? t('The shop has rejected this row.');
+  return causes()[cause ?? code] ?? t('The shop has rejected this row.');
 }
 
 /** @returns {Record<string, string>} */
@@ -172,6 +178,7 @@ const OF_MANY_ROWS = [
 /** The causes of these say what happens. */
 const WITH_EFFECT = [
   'CARD_CODE_REPLACED',
+  'CUSTOMER_BLOCKED',
   'CUSTOMER_DIFFERS',
   'CUSTOMER_REPLACED',
   'CUSTOMER_RESET',
@@ -187,6 +194,7 @@ const WITH_EFFECT = [
   'MISSING_STOCK',
   'SETTING_ADDED',
   'SETTING_MISSING',
+  'SKU_OF_OTHER_PRODUCT',
   'TAX_EXEMPT',
   'VALUES_KEPT',
   'STOCK_ELSEWHERE',
@@ -195,6 +203,9 @@ const WITH_EFFECT = [
   'UNCOUNTED_STOCK',
   'ZERO_PRICE',
 ];
+
+/** A Chinese full stop contains its own space. @param {string} first @param {string} second */
+const sentences = (first, second) => [first, second].join(first.endsWith('。') ? '' : ' ').trim();
 
 /** @param {Issue} issue */
 const effect = issue => ([...OF_MANY_ROWS, ...WITH_EFFECT].includes(issue.code) ? '' : effects()[issue.effect]);
@@ -221,7 +232,7 @@ function Words({ of, starts }) {
   return html`
     <span class=${`line wrap ${of.severity === 'error' ? 'bad' : 'warn'}`}>
       <${Icon} name=${of.severity === 'error' ? 'circle-x' : 'triangle-alert'} size="s" />
-      <span>${hasMessage && !isTranslated ? message : cause(of) + effect(of)}</span>
+      <span>${hasMessage && !isTranslated ? message : sentences(cause(of), effect(of))}</span>
     </span>
     ${hasMessage && isTranslated && html`
       <details class="tiny dim">

@@ -436,7 +436,7 @@ function Contents({ file, preview, answers, busy, onAnswer }) {
               label=${marketOf(question) ? `${t('Currency')} · ${marketOf(question)}` : say(question)}
               value=${question.is_open && (marketOf(question) || !answers[question.id]) ? '' : (question.answer ?? '')}
               disabled=${busy}
-              help=${question.options.find(option => option.value === question.answer)?.preview}
+              help=${example(question.id, question.options.find(option => option.value === question.answer)?.preview)}
               onInput=${(/** @type {string} */ value) =>
                 value && onAnswer({ [question.id]: answerTo(question, value, questions) })
               }
@@ -444,7 +444,7 @@ function Contents({ file, preview, answers, busy, onAnswer }) {
                 ...(question.is_open ? [['', t('Choose…')]] : []),
                 ...question.options.map(option => [
                   option.value,
-                  option.preview ? `${option.label} (${option.preview})` : answerText(option),
+                  option.preview ? `${answerText(option)} (${example(question.id, option.preview)})` : answerText(option),
                 ]),
               ]}
             />
@@ -604,7 +604,15 @@ const answerText = ({ value, label }) =>
     unknown: t('Something else: hide it'),
     prior: t('The lowest price before the reduction'),
     recommended: t('The manufacturer’s recommended price'),
+    comma: t('Comma, as in 9,90'),
+    point: t('Point, as in 9.90'),
   })[value] ?? label;
+
+/** Returns a preview such as "12.500 is 12.50 EUR" without its English words. @param {string} id @param {string} [preview] */
+const example = (id, preview = '') =>
+  ['currency', 'decimal', 'unit'].includes(id)
+    ? preview.replace(/ is not .*/, ' → ?').replace(/ is (rounded to )?/, ' → ')
+    : preview;
 
 /** The question in the language of the console. @param {import('../types').ImportQuestion} question */
 const say = ({ id, text }) =>

@@ -182,6 +182,19 @@ test('the German console fits a phone, and has its manual and decimal commas', a
   await button('Ein Produkt mit Varianten anlegen').waitFor();
 });
 
+test('the preview of an import explains its numbers in German', async () => {
+  await visit();
+  await signIn();
+  await page.evaluate(async () => (await import('/console/lib/i18n.js')).setLang('de'));
+  await open('/import');
+
+  const rows = ['12.50', '9.90', '39,90'].map(price => `${unique()};Tee;${price}`);
+  const buffer = Buffer.from(['SKU;Name;Preis', ...rows].join('\n'));
+  await page.setInputFiles('input[type=file]', { name: 'tee.csv', mimeType: 'text/csv', buffer });
+  await page.getByText('Die Preise dieser Datei werden wie 9.90 geschrieben. Die Zeile').waitFor();
+  await page.locator('option', { hasText: /^Komma, wie in 9,90 \(.* → / }).waitFor({ state: 'attached' });
+});
+
 test('a small phone shows all the prescribed words of the order button', async context => {
   const { further_languages = null } = await api('GET', '/settings');
   context.after(() => api('PATCH', '/settings', { further_languages }, { 'if-match': '*' }));

@@ -240,7 +240,8 @@ pub fn assign(
         let is_of_format = format.name != spreadsheet::NAME && !is_other_use && columns.is_used(*at);
         let is_of_products = OF_CATALOGUES.contains(&fields[*at])
             || fields[*at] == ColumnField::Status
-            || is_sale_price(columns.key(*at));
+            || is_sale_price(columns.key(*at))
+            || is_regular_price(columns.key(*at));
         !is_imported(*at)
             && !survey.samples[*at].is_empty()
             && (is_of_format || mode == TableMode::Changes && is_of_products)
@@ -483,6 +484,11 @@ impl Assignment {
     /// Assigns a column such as `Regular price`. A `Price` beside it is what buyers pay today.
     fn add_regular_price(&mut self, columns: &Columns, is_price_given: bool, mode: TableMode) {
         let Some(regular) = self.free(columns, is_regular_price).filter(|_| !is_price_given) else { return };
+        // Programs send such lists for their other columns, and must not begin to change prices by this one.
+        if mode == TableMode::Changes && self.allows(mode) {
+            return;
+        }
+
         let has_sale = self.has(ColumnField::SalePrice) || self.free(columns, is_sale_price).is_some();
         match self.find(ColumnField::Price) {
             None => self.fields[regular] = Some(ColumnField::Price),

@@ -441,6 +441,8 @@ pub struct Catalogue {
     pub fields: BTreeMap<String, (OwnField, (u64, u64))>,
     /// For each row of Shopify's inventory, the code that its variant has got if it shared its SKU.
     pub codes_with_ending: HashMap<u64, String>,
+    /// Whether the other shop lets two products have one SKU.
+    pub may_share_codes: bool,
 }
 
 /// The new stock of one SKU at all locations together.

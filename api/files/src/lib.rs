@@ -94,7 +94,7 @@ pub use redirects::{RedirectFileError, RedirectRow, RedirectTable, read_redirect
 pub use report::{FileReport, OrderTotals, RecordOutcome};
 pub use request::{ProductRequest, pictures_in_cells, request_key};
 pub use row_issue::RowIssue;
-pub use shelf::{AmountUnit, BadAmountUnit, CODE_OPTION};
+pub use shelf::{AmountUnit, BadAmountUnit, CODE_OPTION, with_ending};
 pub use source::{PickedRows, ReadFile, any_row, pick_rows, read};
 pub use statements::{ExpectedStatement, StatementError, read_statement};
 pub use table::CellPlace;

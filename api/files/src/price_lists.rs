@@ -17,6 +17,7 @@ use xxhash_rust::xxh3::xxh3_64;
 use crate::{
     catalogue::{Catalogue, ExportedPriceList, ListedPrice, PriceAudience, PriceTerms},
     escape::shorten,
+    markets::market_key,
     problem::{ProblemCode, Problems, VALUE_CHARS_SHOWN},
     request::{ProductRequest, request_key},
     table::CellPlace,
@@ -104,6 +105,20 @@ impl Catalogue {
             ImportedPriceList { terms, currency, prices, exported: exported.cloned() }
         };
         lists.into_iter().map(list).collect()
+    }
+
+    /// Returns the code of the first price list for an answer such as `sweden=SEK`.
+    pub fn list_of_market(&self, answer: &str) -> Option<String> {
+        let (market, _) = answer.split_once('=')?;
+        let first =
+            self.prices.iter().find(|price| price.list.as_deref().is_some_and(|name| market_key(name) == market))?;
+        let list = ImportedPriceList {
+            terms: first.terms.clone(),
+            currency: first.price.0.currency,
+            prices: Vec::new(),
+            exported: None,
+        };
+        Some(list.code(1))
     }
 
     /// Reports each list for which `fault` returns a message. It receives the code of the list and the body

@@ -629,6 +629,7 @@ impl Shelf {
         }
         let hash = |text: &str| xxh3_64(text.as_bytes());
         let origin = origin_of(handle, options);
+        self.catalogue.may_share_codes |= self.may_share_codes;
         let earlier = self.origins.get(&hash(&code)).filter(|_| !self.is_free(&code));
         let may_share = given.is_empty() || self.may_share_codes;
         let is_shared = earlier.is_some_and(|earlier| *earlier != origin && (may_share || earlier[0] == origin[0]));

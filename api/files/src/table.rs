@@ -38,6 +38,11 @@ impl Columns {
         Self { is_used: vec![false; names.len()], names, keys }
     }
 
+    /// Returns a copy in whose names `separator` stands for both blanks and underscores.
+    pub fn separated_by(&self, separator: &str) -> Self {
+        Self { keys: self.keys.iter().map(|key| key.replace([' ', '_'], separator)).collect(), ..self.clone() }
+    }
+
     /// Returns whether there is a column with this name, in lower case.
     pub fn has(&self, name: &str) -> bool {
         self.keys.iter().any(|key| key == name)

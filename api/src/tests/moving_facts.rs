@@ -1,5 +1,7 @@
 //! Promise: goods are sold here as in the former shop, and no fact of a file is lost without a word.
 
+use agora_domain::catalogue::PriceList;
+
 use super::{
     console::load,
     imports::{counts, preview, start},
@@ -277,4 +279,57 @@ async fn texts_for_search_engines_are_translated_and_outlast_a_request_without_t
             bench.send(get("/api/v2/storefront/products/cup").header("accept-language", "de")).await.expect(200);
         assert_eq!(json!([shown["seo_title"], shown["seo_description"]]), expected);
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn products_that_share_a_sku_keep_their_own_prices_in_later_files() {
+    let bench = &Bench::start().await;
+    let file = |rows: &str| format!("Handle,Title,Variant SKU,Variant Price\n{rows}\n");
+    for (rows, created, prices) in [
+        ("ash,Ash,R,99\noak,Oak,R,119", 2, [9_900, 11_900]),
+        ("oak,Oak,R,12", 0, [9_900, 1_200]),
+        ("oak,Oak,R,120\nash,Ash,R,98", 0, [9_800, 12_000]),
+        ("elm,Elm,R,5\nash,Ash,R,97", 1, [9_700, 12_000]),
+    ] {
+        let import = bench.import("?currency=CNY&update_prices=true", file(rows)).await;
+        assert_eq!(counts(&import)[0], created, "{rows}");
+        for (slug, minor) in ["ash", "oak"].into_iter().zip(prices) {
+            let id = text(&read(bench, &format!("products/{slug}")).await["variants"][0]["sku_id"]);
+            assert_eq!(read(bench, &format!("skus/{id}")).await["price"], money(minor), "{slug} after {rows}");
+        }
+    }
+
+    assert_eq!(codes(bench, &bench.import(CNY, file("yew,Yew,R,97")).await).await, ["SKU_OF_OTHER_PRODUCT"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_market_with_a_list_in_the_currency_of_the_file_needs_no_answer() {
+    let bench = &Bench::start().await;
+    let file = |price: u8| {
+        format!("Handle,Title,Variant SKU,Variant Price,Price / North,Price / Sweden\na,A,A,9,{price},{price}\n")
+    };
+    bench.import("?currency=CNY&markets=north%3DCNY,sweden%3DSEK", file(7)).await;
+
+    let import = bench.import("?currency=CNY&update_prices=true", file(8)).await;
+    assert_eq!(codes(bench, &import).await, ["MISSING_CURRENCY"]);
+
+    let view = bench.state.shop.read_local().unwrap();
+    let prices = ["IMPORT-NORTH-CNY", "IMPORT-SWEDEN-SEK", "IMPORT-SWEDEN-CNY"].map(|code| {
+        let list: PriceList = view.document_by_code::<PriceList>(code).unwrap()?.read().unwrap();
+        Some(list.prices[0].price_minor)
+    });
+    assert_eq!(prices, [Some(800), Some(700), None]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_product_that_the_shop_refuses_gets_no_sale() {
+    let bench = &Bench::start().await;
+    bench.import(CNY, "SKU,Name,Price\nA,Cup,5\n").await;
+
+    let file = "Type,SKU,Name,Regular price,Sale price\nsimple,A,Cup,9 EUR,1 EUR\n";
+    assert_eq!(
+        codes(bench, &bench.import("?currency=CNY&update_prices=true", file).await).await,
+        ["CURRENCY_MISMATCH"]
+    );
+    assert_eq!(read(bench, "price-lists").await["data"], json!([]));
 }

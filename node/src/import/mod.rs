@@ -53,7 +53,7 @@ pub async fn run(args: &ImportArgs) -> anyhow::Result<()> {
         dates: args.dates,
         compare_at: args.compare_at.as_deref().and_then(agora_domain::catalogue::CompareAtKind::named),
         has_prior_prices: false,
-        is_compare_at_unknown: args.compare_at.is_some(),
+        is_compare_at_unknown: args.compare_at.as_deref() == Some("unknown"),
         markets: args.markets.join(",").parse().context("--markets")?,
         shop_currency: settings.currency,
         time_zone: settings.time_zone,
@@ -87,20 +87,7 @@ pub async fn run(args: &ImportArgs) -> anyhow::Result<()> {
             file.table.iter_mut().for_each(|table| table.is_remembered = is_remembered);
         }
 
-        let asks = |id: &str| questions.iter().any(|question| question["id"] == id && question["is_open"] == true);
-        // The shop decides, because scripts from before these questions cannot answer them.
-        if !asks("map") {
-            file.accept_usual_columns();
-        }
-        if asks("mode") {
-            file.ask_for_mode(true);
-        }
-        if !asks("currency") {
-            file.accept(QuestionId::Currency);
-        }
-        if args.yes {
-            file.accept_optional_questions();
-        }
+        follow_shop(&mut file, questions, args.yes);
         planned = preview;
     }
     let name = args.file.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
@@ -120,6 +107,30 @@ pub async fn run(args: &ImportArgs) -> anyhow::Result<()> {
     match result.failures.first() {
         Some(first) => bail!("{} of the file could not be imported: {first}", count(result.failures.len())),
         None => Ok(()),
+    }
+}
+
+/// Lets the `questions` of the shop's preview decide what is asked, because older scripts cannot answer new ones.
+fn follow_shop(file: &mut ReadFile, questions: &[Value], is_importing: bool) {
+    let asks = |id: &str| questions.iter().any(|question| question["id"] == id && question["is_open"] == true);
+    if !asks("map") {
+        file.accept_usual_columns();
+    }
+    // Of a supplier's list of stock, the shop may have only a few rows.
+    if asks("mode") && (!is_importing || file.kind == ImportKind::Products) {
+        file.ask_for_mode(true);
+    }
+    if !asks("currency") {
+        file.accept(QuestionId::Currency);
+    }
+
+    for own in file.questions.iter_mut().filter(|own| own.id == QuestionId::Markets) {
+        let is_settled =
+            questions.iter().any(|question| question["answer"] == own.answer && question["is_open"] == false);
+        own.is_open &= !is_settled;
+    }
+    if is_importing {
+        file.accept_optional_questions();
     }
 }
 
@@ -166,6 +177,24 @@ fn show(args: &ImportArgs, file: &ReadFile, name: &str, result: Option<&upload::
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_script_is_not_stopped_by_what_only_a_preview_asks() {
+        let followed = |table: &str, question: &Value, is_importing: bool| {
+            let answers = ImportAnswers { currency: "EUR".parse().ok(), ..ImportAnswers::default() };
+            let mut file = agora_files::read_bytes(table.as_bytes(), &answers).unwrap();
+            follow_shop(&mut file, std::slice::from_ref(question), is_importing);
+            file
+        };
+
+        let doubt = serde_json::json!({"id": "mode", "is_open": true});
+        assert!(followed("SKU,Name,Stock\nA,Cup,5\n", &doubt, false).has_open_questions());
+        assert!(!followed("SKU,Name,Stock\nA,Cup,5\n", &doubt, true).has_open_questions());
+
+        let settled = serde_json::json!({"id": "markets", "is_open": false, "answer": "spain=EUR"});
+        let table = "Handle,Title,Variant SKU,Variant Price,Price / Spain,Price / Sweden\na,A,A,5,4,50\n";
+        assert!(followed(table, &settled, true).catalogue.prices.iter().map(|row| row.price.0.minor).eq([400]));
+    }
 
     #[test]
     fn a_file_that_is_missing_is_named() {

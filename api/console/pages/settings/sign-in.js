@@ -88,13 +88,11 @@ function Sms({ values, field, input, saved, working }) {
       <${CountriesField} ...${field('sms_countries', t('Countries of mobile numbers'))} help=${help} />
       ${input('sms_per_number_per_day', t('Codes per number and day'))}
       ${input('sms_abuse_limited', t('Limit the SMS that strangers can cause'), {
-        help: t('Keeps some codes for the number’s owner, and limits the SMS about unpaid orders.'),
+        help: t('Keeps some codes for the number’s owner. SMS about unpaid orders get the daily total as a limit of their own.'),
       })}
       ${input('sms_per_network_per_hour', t('Codes per network and hour'))}
       ${input('sms_per_day', t('Codes per day in total'), {
-        help: t(
-          'Limits the bill that strangers can cause. The last fifth is only for numbers that have an account. SMS about unpaid orders have the same limit, counted separately.',
-        ),
+        help: t('Limits the bill that strangers can cause. The last fifth is only for numbers that have an account.'),
       })}
     <//>
   `;

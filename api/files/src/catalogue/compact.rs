@@ -29,7 +29,7 @@ impl CompactProduct {
     }
 
     /// Packs the product, unless it is one of the few with a policy.
-    pub(crate) fn pack(&mut self) {
+    pub fn pack(&mut self) {
         let ProductForm::Open(product) = &mut self.0 else { return };
         if product.variants.iter().any(|variant| variant.policy.is_some() || variant.safety.is_some()) {
             return;

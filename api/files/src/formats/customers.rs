@@ -182,6 +182,13 @@ impl Customers {
         customer.is_disabled =
             shelf.flag_or(cells, status, &STATUSES) == Some(false) || shelf.flag(cells, blocked) == Some(true);
 
+        // Other programs also use such words for a customer without a password, or without recent orders.
+        let is_unclear = ["disabled", "inactive", "inaktiv"].contains(&cells.text(status).to_lowercase().as_str());
+        if is_unclear && self.own.is_none() {
+            let message = "a new customer with this status cannot order: remove the column if it means something else";
+            shelf.problems.keep(&cells.place(status), ProblemCode::CustomerBlocked, message);
+        }
+
         customer.is_tax_exempt = shelf.flag(cells, exempt) == Some(true);
         if customer.is_tax_exempt {
             let message =

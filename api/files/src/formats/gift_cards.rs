@@ -20,13 +20,15 @@ use crate::{
     table::{CellPlace, Cells, ColumnIndex, Columns},
 };
 
-const CODE: &[&str] = &["gift card code", "gift_card_code", "gift card number", "gutscheincode", "礼品卡号"];
+const CODE: &[&str] = &["gift card code", "gift card number", "gutscheincode", "礼品卡号"];
 /// Lists of stock and of customers also have such columns, and a balance.
 const ANY_CODE: &[&str] = &["code", "card number", "卡号"];
-const ENDING: &[&str] = &["last characters", "last_characters", "masked code"];
+const ENDING: &[&str] = &["last characters", "masked code"];
 const BALANCE: &[&str] = &["current balance", "remaining balance", "remaining", "balance", "guthaben", "余额"];
-const INITIAL: &[&str] = &["initial balance", "initial value", "initial_value"];
-const EXPIRY: &[&str] = &["expires on", "expires_on", "expiration date", "expiry date", "gültig bis", "有效期至"];
+/// Never read as the balance, because that would refill the cards that were used.
+const INITIAL: &[&str] = &["initial balance", "initial value"];
+const EXPIRY: &[&str] =
+    &["expires on", "expires at", "expires", "valid until", "expiration date", "expiry date", "gültig bis", "有效期至"];
 /// A shorter code could be guessed in spite of the limit on tries.
 const CODE_CHARS_MIN: usize = 8;
 
@@ -39,12 +41,14 @@ struct GiftCardRows {
     currency: Option<ColumnIndex>,
     expiry: Option<ColumnIndex>,
     enabled: Option<ColumnIndex>,
+    disabled: Option<ColumnIndex>,
     disabled_at: Option<ColumnIndex>,
     note: Option<ColumnIndex>,
     identities: HashSet<String>,
 }
 
-pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {
+pub fn recognise(header: &mut Columns) -> Option<Box<dyn RowReader>> {
+    let mut columns = header.separated_by(" ");
     let has_code =
         columns.has_any(CODE) || columns.has_any(ENDING) || (columns.has_any(ANY_CODE) && columns.has_any(INITIAL));
     if !has_code || !(columns.has_any(BALANCE) || columns.has_any(INITIAL)) {
@@ -52,19 +56,23 @@ pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {
     }
 
     let email = columns.take(&["recipient email", "email", "customer email", "e-mail", "邮箱"]);
-    Some(Box::new(GiftCardRows {
+    let rows = GiftCardRows {
         fields: FieldColumns(Vec::from_iter(email.map(|at| (at, ColumnField::Email)))),
         id: columns.take(&["id"]),
         code: columns.take(&[CODE, ANY_CODE].concat()),
         ending: columns.take(ENDING),
-        balance: columns.take(&[BALANCE, INITIAL].concat()),
+        balance: columns.take(BALANCE),
         currency: columns.take(&["currency", "währung", "币种"]),
         expiry: columns.take(EXPIRY),
         enabled: columns.take(&["enabled", "enabled?", "active", "status"]),
-        disabled_at: columns.take(&["disabled at", "disabled_at", "deactivated at"]),
+        disabled: columns.take(&["disabled", "deactivated"]),
+        disabled_at: columns.take(&["disabled at", "deactivated at"]),
         note: columns.take(&["note", "notiz", "备注"]),
         identities: HashSet::new(),
-    }))
+    };
+
+    header.take_only(|at| columns.is_used(at));
+    Some(Box::new(rows))
 }
 
 impl RowReader for GiftCardRows {
@@ -80,7 +88,8 @@ impl RowReader for GiftCardRows {
 
     fn read(&mut self, cells: &Cells<'_>, shelf: &mut Shelf) {
         let typed = unescape_code(cells.text(self.code));
-        let last_characters = GiftCard::ending_of(if typed.is_empty() { cells.text(self.ending) } else { typed });
+        let named = if typed.is_empty() { cells.text(self.ending) } else { typed };
+        let last_characters = GiftCard::ending_of(named);
         let place = CellPlace { value: &last_characters, ..cells.place(self.code.or(self.ending)) };
 
         let Ok(currency) = shelf.currency(cells, self.currency) else { return };
@@ -89,12 +98,14 @@ impl RowReader for GiftCardRows {
             return shelf.problems.skip(
                 &cells.place(self.balance),
                 ProblemCode::MissingValue,
-                "enter the card's balance",
+                "enter what is left of the card, in a column named Balance",
             );
         };
         let words = [("enabled", true), ("active", true), ("disabled", false), ("inactive", false), ("expired", false)];
         let is_enabled = cells.are_empty(&[self.enabled]) || shelf.flag_or(cells, self.enabled, &words) == Some(true);
-        if balance.0.minor == 0 || !is_enabled || !cells.are_empty(&[self.disabled_at]) {
+        let is_marked = !cells.are_empty(&[self.disabled]) && shelf.flag(cells, self.disabled) != Some(false);
+        let is_disabled = is_marked || !cells.are_empty(&[self.disabled_at]);
+        if balance.0.minor == 0 || !is_enabled || is_disabled {
             return shelf.problems.leave_out(
                 &place,
                 ProblemCode::CardUnusable,
@@ -114,17 +125,25 @@ impl RowReader for GiftCardRows {
             );
         }
 
+        // The undamaged file may have been imported before, so a new code could double the money.
+        let has_ending = !last_characters.trim_matches('X').is_empty();
+        let id = if has_ending { "" } else { cells.text(self.id) };
+        if is_rounded(named) || is_rounded(id) {
+            let message = "a spreadsheet has rounded the code or the id: import the original file, or save it as text";
+            return shelf.problems.skip(&place, ProblemCode::CodeDamaged, message);
+        }
+
         let mut identity = GiftCard::normal_code(typed);
         let mut email = None;
-        let is_damaged = is_rounded(typed) || typed.contains(['*', '•']) || identity.starts_with("XXXX");
-        if is_damaged || !(CODE_CHARS_MIN..=GiftCard::CODE_CHARS_MAX).contains(&identity.chars().count()) {
+        let is_masked = typed.contains(['*', '•']) || identity.starts_with("XXXX");
+        if is_masked || !(CODE_CHARS_MIN..=GiftCard::CODE_CHARS_MAX).contains(&identity.chars().count()) {
             let row = FieldRow { cells: *cells, fields: &self.fields, shelf: &mut *shelf };
-            let Ok(found) = row.email() else { return };
-            let Some(address) = found else {
-                let message = "enter the whole code of at least 8 characters, or an e-mail address for a new code";
+            let Ok(Some(address)) = row.email() else {
+                let message = "enter the whole code of at least 8 characters, or a valid e-mail address for a new code";
                 return shelf.problems.skip(&place, ProblemCode::CardCodeMissing, message);
             };
-            identity = format!("{} {last_characters} {address}", cells.text(self.id));
+            // A spreadsheet drops leading zeros, and rounds long ids.
+            identity = format!("{id} {} {address}", last_characters.trim_start_matches('0'));
             email = Some(address);
         }
 
@@ -132,7 +151,7 @@ impl RowReader for GiftCardRows {
             return shelf.problems.skip(
                 &place,
                 ProblemCode::DuplicateCard,
-                "an earlier row has the same card: remove one",
+                "an earlier row has this code, or this ending and e-mail address: if the card is another one, issue it",
             );
         }
         if email.is_some() {

@@ -61,7 +61,8 @@ struct AnsweringRow {
     text: String,
 }
 
-pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {
+pub fn recognise(header: &mut Columns) -> Option<Box<dyn RowReader>> {
+    let mut columns = header.separated_by("_");
     // A catalogue of books also has authors and ratings.
     if [RATING, TEXT, AUTHOR, DATE].iter().any(|names| !columns.has_any(names)) || columns.has("price") {
         return None;
@@ -71,7 +72,7 @@ pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {
     let (_, name, title) = program.unwrap_or(("", "reviews", "Reviews"));
     let date = columns.take(DATE);
     let email = columns.take(&["reviewer_email", "comment_author_email", "email"]);
-    Some(Box::new(ReviewRows {
+    let rows = ReviewRows {
         properties: Properties {
             dates: Vec::from_iter(date),
             currency: CurrencyRule::InFile,
@@ -95,7 +96,10 @@ pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {
         user: columns.peek(&["user_id"]),
         positions: HashMap::new(),
         answers: Vec::new(),
-    }))
+    };
+
+    header.take_only(|at| columns.is_used(at));
+    Some(Box::new(rows))
 }
 
 /// Reads `4`, and the `4.0` or `4,0` of a spreadsheet.

@@ -185,3 +185,61 @@ fn fees_of_webtoffee_are_lines_and_negative_ones_are_discounts() {
         assert_eq!((order.discount.0.minor, codes(&file)), (50, vec![]));
     }
 }
+
+#[test]
+fn a_list_of_stock_changes_no_prices_by_its_regular_ones() {
+    let file = read("SKU,Stock,Regular price\nA,7,6\n");
+    assert_eq!([file.catalogue.stock.len(), file.catalogue.prices.len()], [1, 0]);
+    assert_eq!(codes(&file), [(1, Code::ColumnSkipped)]);
+
+    assert_eq!(open(&read("SKU,Price,Regular price\nA,5,6\n")), []);
+    assert_eq!(read("SKU,Regular price\nA,6\n").catalogue.prices.len(), 1);
+}
+
+#[test]
+fn a_status_that_may_not_mean_blocked_is_reported() {
+    let file = read("Email,Name,Status\na@example.com,A,Inactive\nb@example.com,B,banned\nc@example.com,C,active\n");
+    assert!(file.catalogue.customers.iter().map(|customer| customer.is_disabled).eq([true, true, false]));
+    assert_eq!(codes(&file), [(2, Code::CustomerBlocked)]);
+}
+
+#[test]
+fn no_gift_card_is_refilled_revived_or_lost_without_a_problem() {
+    for (table, code) in [
+        ("Code,Initial value,Amount left\nAAAA-BBBB,50,5\n", Code::MissingValue),
+        ("Gift card code,Balance,Disabled\nAAAA-BBBB,5,yes\n", Code::CardUnusable),
+        ("Gift card code,Balance,Deactivated\nAAAA-BBBB,5,2025-03-01\n", Code::CardUnusable),
+        ("Last characters,Balance,Email\nab12,5,ada@@example\n", Code::CardCodeMissing),
+        ("Gift card code,Balance,Email\n1.23457E+15,5,ada@example.com\n", Code::CodeDamaged),
+    ] {
+        let file = read(table);
+        assert!(codes(&file).contains(&(2, code)), "{table}");
+        assert_eq!(file.catalogue.gift_cards, [], "{table}");
+    }
+}
+
+#[test]
+fn a_gift_card_is_the_same_after_a_spreadsheet_has_saved_it() {
+    let [original, saved, other] = ["561234567890,0123", "5.61235E+11,123", "561234567891,0124"].map(|cells| {
+        let mut file = read(format!("Id,Last characters,Balance,Email\n{cells},5,ada@example.com\n"));
+        file.catalogue.gift_cards.remove(0).identity
+    });
+    assert_eq!(original, saved);
+    assert_ne!(original, other);
+}
+
+#[test]
+fn wholly_masked_gift_cards_of_one_buyer_differ_by_their_ids() {
+    let file = read("Id,Masked code,Balance,Email\n1,XXXX-XXXX,5,ada@example.com\n2,XXXX-XXXX,7,ada@example.com\n");
+    assert!(file.catalogue.gift_cards.iter().map(|card| card.balance.0.minor).eq([500, 700]));
+}
+
+#[test]
+fn columns_of_reviews_and_gift_cards_can_have_blanks_or_underscores() {
+    let reviews = read("Product Handle,Rating,Body,Reviewer Name,Review Date\ntea,4,Good,Ada,2024-03-25\n");
+    assert_eq!(reviews.catalogue.reviews[0].handle, "tea");
+    assert!(reviews.ignored_columns.is_empty());
+
+    let cards = read("code,initial_value,current_balance\nAAAA-BBBB,50,5\n");
+    assert_eq!(cards.catalogue.gift_cards[0].balance.0.minor, 500);
+}

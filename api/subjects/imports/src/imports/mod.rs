@@ -40,6 +40,7 @@ pub mod products;
 pub mod records;
 pub mod reviews;
 pub mod settings;
+mod shared_codes;
 mod start;
 pub mod tables;
 pub mod writer;

@@ -3,10 +3,10 @@
 
 use agora_actors::{ReadView, Shop};
 use agora_api_base::response::problem::{ApiResult, Problem};
-use agora_domain::catalogue::{Import, ImportTable};
+use agora_domain::catalogue::{Import, ImportTable, PriceList, PriceListStatus};
 use agora_files::{ColumnField, ImportAnswers, ProblemCode, QuestionId, ReadFile, Severity, TableMode};
 
-use super::{levels::ShopLocations, packed::PackedFile};
+use super::{levels::ShopLocations, packed::PackedFile, shared_codes};
 
 /// Number of the latest imports with the same header that are read.
 const EARLIER_MAX: usize = 20;
@@ -28,7 +28,7 @@ pub fn complete(
     let own_currency = answers.shop_currency;
     let (mut file, table) = complete_table(shop, packed, file, answers, update_prices)?;
     let view = shop.read_local()?;
-    find_shared_codes(&mut file, &view)?;
+    follow_earlier_imports(&mut file, &view)?;
 
     let has_other_signs = file.problems.count(ProblemCode::UnknownCurrency, Severity::Error) > 0;
     if may_have_own_currency && file.terms.currency == own_currency && !has_other_signs && view.is_set_up()? {
@@ -43,20 +43,17 @@ fn may_wait(view: &ReadView, update_prices: Option<bool>) -> ApiResult<bool> {
     Ok(update_prices.is_none() && view.is_set_up()?)
 }
 
-/// Gives the rows of Shopify's inventory the endings that their SKUs have got in the import of the products.
+/// Continues what earlier imports have decided: the codes of shared SKUs, and the currencies of markets.
 ///
 /// # Errors
 /// 500 when the rows cannot be read.
-pub fn find_shared_codes(file: &mut ReadFile, view: &ReadView) -> ApiResult<()> {
-    let codes = std::mem::take(&mut file.catalogue.codes_with_ending);
-    for stock in &mut file.catalogue.stock {
-        if let Some(code) = codes.get(&stock.row)
-            && view.sku_by_code(code)?.is_some()
-        {
-            stock.sku_code.clone_from(code);
-        }
+pub fn follow_earlier_imports(file: &mut ReadFile, view: &ReadView) -> ApiResult<()> {
+    for question in file.questions.iter_mut().filter(|question| question.id == QuestionId::Markets) {
+        let Some(code) = file.catalogue.list_of_market(&question.answer) else { continue };
+        let Some(list) = view.document_by_code::<PriceList>(&code)? else { continue };
+        question.is_open &= list.read::<PriceList>()?.status != PriceListStatus::Active;
     }
-    Ok(())
+    shared_codes::find(file, view)
 }
 
 /// Lets a preview ask what a plain table does, if nearly all of its rows fail.

@@ -173,10 +173,10 @@ async fn load(writer: &ImportWriter, import: &Import) -> Result<ReadFile, Stoppe
         Ok(mut file) => {
             let rules = api.shop.rules()?;
             file.accept_usual_columns();
-            file.accept_optional_questions();
             let missing = block_in_place(|| -> ApiResult<MissingSettings> {
                 let view = api.shop.read_local()?;
-                tables::find_shared_codes(&mut file, &view)?;
+                tables::follow_earlier_imports(&mut file, &view)?;
+                file.accept_optional_questions();
                 omissions::report(&mut file, &view, import.update_prices, import.answers.adds_costs)?;
                 Ok(MissingSettings::find(&mut file, &rules, import.answers.adds_settings))
             })?;
@@ -231,13 +231,13 @@ async fn steps_of(
         stock: file.catalogue.stock_targets(),
         locations,
         prices: own_prices(&file.catalogue).collect(),
-        price_lists: file.catalogue.price_lists().into_iter().map(Arc::new).collect(),
+        price_lists: file.catalogue.price_lists(),
         pictured: if import.pictures { pictured(&file.catalogue).collect() } else { Vec::new() },
         servers: PictureServers::default(),
         downloads_pictures: import.pictures,
         changes_prices: import.update_prices,
         adds_costs: import.answers.adds_costs,
-        failed_rows: Mutex::new(failed.0.into_keys().collect()),
+        failed_rows: Mutex::new(refused_rows(file, failed)),
     });
     let total = contents.total();
     let (mut next, mut is_open, mut pending) = (progress.done, true, FuturesOrdered::new());
@@ -292,15 +292,30 @@ struct Contents<'a> {
     stock: Vec<StockTarget<'a>>,
     locations: ShopLocations,
     prices: Vec<&'a ImportedPrice>,
-    price_lists: Vec<Arc<ImportedPriceList>>,
+    price_lists: Vec<ImportedPriceList>,
     /// Positions of the products that get pictures.
     pictured: Vec<usize>,
     servers: PictureServers,
     downloads_pictures: bool,
     changes_prices: bool,
     adds_costs: bool,
-    /// Includes the rows whose stock was refused, so that their prices stay too.
+    /// The rows whose product or stock the shop has refused, so that their prices stay too.
     failed_rows: Mutex<BTreeSet<u64>>,
+}
+
+/// Returns the rows that the shop has refused before a change of leader. A product's error names only its first row.
+fn refused_rows(file: &ReadFile, errors: RowErrors) -> BTreeSet<u64> {
+    let mut rows = BTreeSet::from_iter(errors.0.into_keys().filter(|row| !file.problems.failed_rows.contains(row)));
+    if rows.is_empty() {
+        return rows;
+    }
+
+    for product in file.catalogue.products() {
+        if rows.contains(&product.row) {
+            rows.extend(product.variants.iter().map(|variant| variant.row));
+        }
+    }
+    rows
 }
 
 impl Contents<'_> {
@@ -388,7 +403,10 @@ impl Contents<'_> {
                 let (list, is_catalogue) = (&self.price_lists[at], self.file.kind == ImportKind::Products);
                 let changes_prices = self.changes_prices || !is_catalogue;
                 let rules = PriceRules { changes_prices, needs_skus: !is_catalogue };
-                let (done, issues) = price_lists::write(writer, list, rules).await?;
+                let mut valid = list.clone();
+                valid.prices.retain(|price| !self.failed_rows.lock().contains(&price.row));
+
+                let (done, issues) = price_lists::write(writer, &Arc::new(valid), rules).await?;
                 let (row, line) = list.place();
                 let place = |issue: RowIssue| issue.at(row, line).for_value("", &list.name());
                 return Ok((done.map_err(place), issues.into_iter().map(place).collect()));
@@ -397,7 +415,9 @@ impl Contents<'_> {
                 let product = &self.file.catalogue.products[at].unpack();
                 let known = (&self.categories, &self.locations);
                 let (done, mut issues) = products::write(writer, number, product, known, self.changes_prices).await?;
-                if self.adds_costs && done.is_ok() {
+                if done.is_err() {
+                    self.failed_rows.lock().extend(product.variants.iter().map(|variant| variant.row));
+                } else if self.adds_costs {
                     issues.extend(policies::write_costs(writer, number, product, self.changes_prices).await?);
                 }
                 return Ok((done, issues));
