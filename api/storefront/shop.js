@@ -189,7 +189,9 @@ async function search() {
 let pause = 0;
 form.addEventListener('input', (/** @type {InputEvent} */ event) => {
   clearTimeout(pause);
-  if (!event.isComposing) pause = setTimeout(search, PAUSE_MS);
+  // Keyboards on Android compose every word. Only pinyin and kana are not yet the wanted text.
+  const awaitsConversion = event.isComposing && /^(zh|ja)/.test(document.documentElement.lang);
+  if (!awaitsConversion) pause = setTimeout(search, PAUSE_MS);
 });
 form.addEventListener('compositionend', () => form.dispatchEvent(new Event('input')));
 form.addEventListener('submit', () => clearTimeout(pause));

@@ -47,6 +47,8 @@ export function digits(currency) {
 /** @param {import('../types').Money} money @param {{ sign?: boolean, whole?: boolean }} [options] */
 export function money({ amount, currency }, { sign = false, whole = false } = {}) {
   const places = digits(currency);
+  // The storefront names the symbol of its catalogue, such as NT$, which `Intl` shortens to $.
+  const symbol = currency === home.value && document.body?.dataset.symbol;
   return formatter('NumberFormat', {
     style: 'currency',
     currency,
@@ -54,7 +56,9 @@ export function money({ amount, currency }, { sign = false, whole = false } = {}
     signDisplay: sign ? 'exceptZero' : 'auto',
     ...(whole ? { maximumFractionDigits: 0 } : { minimumFractionDigits: places }),
   })
-    .format(amount / 10 ** places)
+    .formatToParts(amount / 10 ** places)
+    .map((/** @type {Intl.NumberFormatPart} */ part) => (part.type === 'currency' && symbol) || part.value)
+    .join('')
     .replace('-', '\u2212');
 }
 

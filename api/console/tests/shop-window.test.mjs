@@ -76,6 +76,14 @@ test('suggestions follow the text, fit a phone, and are chosen with the keys', a
   await page.waitForURL(/\/p\/.*lidded/);
 });
 
+test('a word that a phone’s keyboard is still composing gets suggestions', async () => {
+  await visit(PHONE, '/cart');
+  await page.locator('[name=q]').focus();
+  const keyboard = await page.context().newCDPSession(page);
+  await keyboard.send('Input.imeSetComposition', { text: 'lidd', selectionStart: 4, selectionEnd: 4 });
+  await page.getByRole('option', { name: 'lidded' }).first().waitFor();
+});
+
 // woocommerce/woocommerce#11031, furious-luke/django-address#194, angelleye/paypal-woocommerce#371
 test('a street without a number is questioned but accepted, with company and second line', async () => {
   await beginToBuy(await product(), PHONE);

@@ -3,7 +3,11 @@
 use std::sync::{Arc, OnceLock};
 
 use agora_actors::ShopRules;
-use agora_api_base::{response::problem::ApiResult, shared::settings::settings_in, state::ApiState};
+use agora_api_base::{
+    response::{price::currency_symbol, problem::ApiResult},
+    shared::settings::settings_in,
+    state::ApiState,
+};
 use agora_domain::{
     Currency,
     content::{Typeface, logo_path},
@@ -211,7 +215,7 @@ fn body_attributes(visit: &Visit, shop: &ShopFrame) -> Variable {
     let locale = visit.texts.facts.region(&visit.offered.country).map(|region| &region.locale);
     let tag = html! {
         body data-currency=[shop.currency] data-locale=[locale] data-texts={ "v=" (visit.languages.version) }
-            data-imports=(assets::MODULES_VERSION.as_str())
+            data-imports=(assets::MODULES_VERSION.as_str()) data-symbol=[shop.currency.and_then(currency_symbol)]
             data-typeface=[look.map(|look| look.typeface.as_str())]
             data-corners=[look.map(|look| look.corners.as_str())] data-tiles=[look.map(|look| look.tiles.as_str())]
             data-header=[look.map(|look| look.header_layout.as_str())];

@@ -135,6 +135,7 @@ pub struct ProductTile {
     pub offer: ShownOffer,
     pub basis: Option<PriceBasis>,
     pub has_several_prices: bool,
+    pub is_gift_card: bool,
     /// Units of all variants that are for sale.
     pub available_units: u64,
     pub availability: ShownAvailability,
@@ -765,6 +766,7 @@ impl ProductTile {
             offer,
             basis,
             has_several_prices: prices.first() != prices.last(),
+            is_gift_card: product.variants.iter().all(|variant| variant.handling.is_gift_card),
             available_units: product.available_units(),
             availability: product.availability(),
             rating: None,

@@ -56,7 +56,7 @@ pub fn shelf(visit: &Visit, shop: &ShopFrame, tiles: &[ProductTile]) -> Vec<Valu
                     (price_text(price, shop.currency, visit.formats))
                     @if tile.has_several_prices && !after.is_empty() { small { (after) } }
                     (regular_price(visit, shop, &tile.offer))
-                    @if let Some(tax) = tax { " " small { (tax) } }
+                    @if let Some(tax) = tax.filter(|_| !tile.is_gift_card) { " " small { (tax) } }
                     (comparisons(visit, shop, price, &tile.offer, tile.basis))
                 }
             }

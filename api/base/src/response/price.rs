@@ -29,6 +29,10 @@ const SYMBOLS: &[(&str, &str)] = &[
     ("VND", "₫"),
 ];
 
+pub fn currency_symbol(currency: Currency) -> Option<&'static str> {
+    SYMBOLS.iter().find(|(code, _)| *code == currency.as_str()).map(|(_, symbol)| *symbol)
+}
+
 /// Returns a price such as `¥1,234.50` or `1.234,50 €`. A currency other than that of the shop is
 /// written as its code.
 pub fn price_text(price: Money, of_shop: Option<Currency>, formats: AmountFormat) -> String {
@@ -46,8 +50,7 @@ pub fn price_text(price: Money, of_shop: Option<Currency>, formats: AmountFormat
         number.push(formats.decimal);
         number.push_str(fraction);
     }
-    let symbol = SYMBOLS.iter().find(|(code, _)| *code == price.currency.as_str());
-    let symbol = symbol.filter(|_| Some(price.currency) == of_shop).map(|(_, symbol)| *symbol);
+    let symbol = currency_symbol(price.currency).filter(|_| Some(price.currency) == of_shop);
     let unit = symbol.unwrap_or(price.currency.as_str());
     match formats.symbol {
         SymbolPlace::Before if !unit.ends_with(char::is_alphabetic) => format!("{sign}{unit}{number}"),
