@@ -195,9 +195,13 @@ export function tidy(value) {
   return /** @type {any} */ (Object.fromEntries(Object.entries(value).map(([name, part]) => [name, tidy(part)])));
 }
 
-/** Moves the focus to the first field that was rejected. */
+/** Moves the focus to the first field that was rejected, and unfolds it. */
 const showFault = () =>
-  requestAnimationFrame(() => /** @type {HTMLElement | null} */ (document.querySelector('[aria-invalid="true"]'))?.focus());
+  requestAnimationFrame(() => {
+    const field = /** @type {HTMLElement | null} */ (document.querySelector('[aria-invalid="true"]'));
+    field?.closest('details')?.setAttribute('open', '');
+    field?.focus();
+  });
 
 /** Runs the write of a dialog, which stays open if it fails. @param {() => void} onClose */
 export function useWrite(onClose = () => {}) {

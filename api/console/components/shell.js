@@ -135,7 +135,7 @@ export function Shell({ children }) {
         <button type="button" class="side-search" onClick=${() => (over.value = 'palette')}>
           <${Icon} name="search" size="s" />
           <span>${t('Search or jump to')}</span>
-          <kbd class="not-phone">${/Mac/.test(navigator.platform) ? '⌘' : 'Ctrl'} K</kbd>
+          <kbd class="not-phone">${/Mac/.test(navigator.platform) ? '⌘' : t('Ctrl')} K</kbd>
         </button>
         <nav class="side-nav" aria-label=${t('Console')}>
           ${entries.map(group)}

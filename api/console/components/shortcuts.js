@@ -13,10 +13,10 @@ export default ({ onClose }) => html`
         [
           t('Anywhere'),
           [
-            ['Ctrl K', t('Search or jump to')],
+            [`${t('Ctrl')} K`, t('Search or jump to')],
             ['?', t('Show this list')],
             ['Esc', t('Close menu or dialog')],
-            ['Ctrl S', t('Save')],
+            [`${t('Ctrl')} S`, t('Save')],
           ],
         ],
         [

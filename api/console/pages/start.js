@@ -32,7 +32,8 @@ export default function Start() {
     /** @type {Draft[]} */
     const left = [];
     for (const part of parts ?? []) {
-      if (isEdited(part)) await part.save(tidy(valuesOf(part))).catch(fault => left.push({ ...part, problem: fault }));
+      if (part.isProposed || isEdited(part))
+        await part.save(tidy(valuesOf(part))).catch(fault => left.push({ ...part, problem: fault }));
       else left.push({ ...part, problem: null });
     }
     setParts(left);

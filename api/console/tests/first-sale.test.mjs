@@ -172,6 +172,7 @@ for (const [kind, shop] of Object.entries(SHOPS))
     await press(t('Set up shop'));
 
     await follow('Import products');
+    assert.equal(await page.locator('.side-foot').evaluate(foot => foot.scrollWidth - foot.clientWidth), 0);
     await page.setInputFiles('input[type=file]', { name: 'products.csv', mimeType: 'text/csv', buffer: Buffer.from(PRODUCTS) });
     await page.getByLabel(t('Currency')).selectOption(shop.currency);
     await press(t('Import {n} product|Import {n} products').replace('{n}', 2));
@@ -332,6 +333,41 @@ test(`a German shop fulfils its duties and is paid after at most ${COMPLETE_INPU
   await said('Saved');
   await open('/');
   await page.locator('.side-link', { hasText: 'Agents' }).waitFor();
+});
+
+test('a shop in Taiwan saves the proposed contact, unfolds a rejected limit, and has NT$ in its cart', options, async running => {
+  const link = await runShop(running);
+  const press = name => page.getByRole('button', { name, exact: true }).click();
+  await visit({ timezoneId: 'Asia/Taipei' }, '', link.origin);
+  await becomeOwner(link);
+  await fill('Name of the shop', '茶舍');
+  await fill('Bank details', 'Account 1');
+  await press('Set up shop');
+  await page.getByRole('link', { name: 'Finish the setup' }).click();
+  await press('Save');
+  await page.locator('.checklist li', { hasText: 'how buyers reach you' }).getByRole('img', { name: 'Done' }).waitFor();
+
+  await open('/settings/checkout');
+  const fold = page.getByText('Protection against abuse');
+  await fold.click();
+  await page.getByLabel('Unpaid orders of guests').fill('many');
+  await fold.click();
+  await press('Save');
+  await page.locator('[aria-invalid]:focus').waitFor();
+  expectFailures(/400/);
+
+  await page.evaluate(async () => {
+    const { get, send } = await import('/console/lib/api.js');
+    const variants = [{ code: 'TEA', price: { amount: 10_000, currency: 'TWD' }, on_hand: 5 }];
+    await send('POST', '/products', { title: 'Tea', status: 'ACTIVE', variants });
+    await send('PATCH', '/config/opening', { mode: 'OPEN' }, (await get('/config/opening')).body);
+  });
+  const buyer = await stranger(running, link.origin, {});
+  await buyer.goto(`${link.origin}/p/tea`);
+  await buyer.locator('main button[data-kind=main]').first().click();
+  await buyer.waitForFunction(() => localStorage.getItem('agora.shop.units') === '1');
+  await buyer.goto(`${link.origin}/cart`);
+  await buyer.getByText('NT$100.00').first().waitFor();
 });
 
 test(

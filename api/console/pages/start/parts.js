@@ -17,8 +17,8 @@ import { dayFields, saveTemplate } from '../settings/shipping.js';
 import { LogoAdvice, Presets } from '../shop/look/brand.js';
 
 /**
- * A part is saved only if it was edited. `path` is the page with all its settings.
- * @typedef {{ title: string, note?: string, path: string, initial: any, save: (values: any) => Promise<unknown>,
+ * A part is saved only if it was edited, or `isProposed` with all that it needs. `path` is the page with all its settings.
+ * @typedef {{ title: string, note?: string, path: string, initial: any, isProposed?: boolean, save: (values: any) => Promise<unknown>,
  *   form: (field: import('../../components/form.js').Binder, values: any, set: (some: object) => void) => any }} Part
  * @typedef {import('../../types').SetupChecklist} Checklist
  * @typedef {(list: Checklist) => Promise<Part | Part[]>} PartReader
@@ -43,11 +43,12 @@ const change = path => async (/** @type {object} */ values) => {
 };
 
 /** @type {PartReader} */
-async function look() {
+async function look({ steps }) {
   const saved = await read('/config/look');
   return {
     title: t('Online shop'),
     path: '/shop',
+    isProposed: !saved.contact?.email && steps.some(one => one.code === 'CONTACT' && !one.is_done),
     initial: { ...saved, contact: { ...saved.contact, email: saved.contact?.email ?? session.value?.staff.email } },
     form: (field, values, set) => html`
       <${PictureField} ...${field('logo', t('Logo'))} prepare=${logoPicture} takesSvg />
