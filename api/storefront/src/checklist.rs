@@ -131,23 +131,13 @@ fn checklist(api: &ApiState, rows: &StoreRows) -> ApiResult<SetupChecklist> {
     let set = rules.pricing.set();
     let country = set.trade.country.as_str();
     let products = available_products(api, rows)?;
-    let mut needs_shipping = products.is_empty();
-    for tile in &products {
-        let variants = rows.product(&tile.slug)?.map(|product| product.variants).unwrap_or_default();
-        if variants.iter().any(|variant| !variant.handling.needs_no_shipping) {
-            needs_shipping = true;
-            break;
-        }
-    }
-    let pages = view.legal_pages()?;
-    let imprint = WITH_IMPRINT.split(' ').any(|code| code == country).then_some(LegalRole::Imprint);
-    let advised = imprint.into_iter().chain([LegalRole::Terms, LegalRole::Privacy, LegalRole::Returns]);
+    let needs_shipping = products.is_empty() || has_goods_to_ship(rows, &products)?;
+
     let duties = &rules.consumer;
-    let only_sent = duties.confirmation_pages.iter().filter(|role| !duties.required_pages.contains(role));
-    let required = Vec::from_iter(duties.required_pages.iter().chain(only_sent).copied());
-    let needs_pages = !required.is_empty();
-    let mut missing_pages = if needs_pages { required } else { advised.collect() };
-    missing_pages.retain(|role| pages.iter().all(|page| page.role != Some(*role)));
+    let confirms_by_mail = !duties.confirmation_pages.is_empty();
+    let needs_pages = confirms_by_mail || !duties.required_pages.is_empty();
+    let missing_pages = missing_pages(rows, country)?;
+
     let look: ShopLook = view.content(ShopLook::KIND.only_id())?.unwrap_or_default();
     let invoices: InvoiceSettings = view.content(InvoiceSettings::KIND.only_id())?.unwrap_or_default();
     let sender = &rules.stock.default_location;
@@ -156,20 +146,6 @@ fn checklist(api: &ApiState, rows: &StoreRows) -> ApiResult<SetupChecklist> {
         || look.contact.address.is_some()
         || invoices.seller_address.is_some();
     let alert_ways = alert_ways(api, rows)?;
-
-    let confirms_by_mail = !duties.confirmation_pages.is_empty();
-    // Only the active channel has the name of its medium as its code.
-    let mail = view.document_by_code::<NotificationChannel>(Medium::Email.as_str())?;
-    let mail = mail.map(|document| document.read::<NotificationChannel>()).transpose()?;
-    let lineage = api.lineage().unwrap_or_default();
-    let has_mail =
-        mail.is_some_and(|mail| !confirms_by_mail || (mail.carries(Scene::OrderConfirmed) && mail.may_send(lineage)));
-
-    let needs_tax_number = set.tax.policy.is_some() && issues_eu_vat_ids(country);
-    let lacks_tax_number = needs_tax_number && invoices.vat_id.is_none() && invoices.tax_no.is_none();
-    let has_seller = invoices.seller_name.is_some() && invoices.seller_address.is_some() && !lacks_tax_number;
-    let mut zones = active_templates(set).flat_map(|template| &template.zones);
-    let has_delivery_times = ships_at_home(set) && zones.all(|zone| zone.no_delivery || zone.delivery_days.is_some());
 
     let without_manufacturer = duties.product_safety.then(|| count_lacking(api, ProductGap::Manufacturer)).flatten();
     let without_content = duties.unit_prices.then(|| count_lacking(api, ProductGap::Content)).flatten().unwrap_or(0);
@@ -189,14 +165,14 @@ fn checklist(api: &ApiState, rows: &StoreRows) -> ApiResult<SetupChecklist> {
         (SetupTopic::LegalPages, needs_pages, missing_pages.is_empty()),
         (SetupTopic::IcpNumber, false, look.icp_number.is_some()),
         (SetupTopic::Contact, false, look.contact.email.is_some() || look.contact.phone.is_some()),
-        (SetupTopic::MailChannel, confirms_by_mail, has_mail),
+        (SetupTopic::MailChannel, confirms_by_mail, has_mail(api, rows, confirms_by_mail)?),
         (SetupTopic::PublicUrl, false, rows.settings.public_url.is_some()),
         (SetupTopic::AlertRecipient, false, !alert_ways.is_empty()),
         // An outage of the mail server cannot be reported by e-mail.
         (SetupTopic::SecondAlertChannel, false, alert_ways.iter().any(|way| *way != Medium::Email.as_str())),
-        (SetupTopic::Seller, confirms_by_mail, has_seller),
+        (SetupTopic::Seller, confirms_by_mail, has_seller(set, &invoices)),
         (SetupTopic::Fapiao, false, invoices.collects_fapiao),
-        (SetupTopic::DeliveryTimes, needs_shipping, has_delivery_times),
+        (SetupTopic::DeliveryTimes, needs_shipping, has_delivery_times(set)),
         (SetupTopic::ProductSafety, needs_shipping, names_manufacturers),
         (SetupTopic::UnitPrices, false, without_content == 0),
         (SetupTopic::GuaranteeNotice, needs_shipping, duties.guarantee_picture.is_some()),
@@ -225,6 +201,49 @@ fn checklist(api: &ApiState, rows: &StoreRows) -> ApiResult<SetupChecklist> {
         products_without_content: without_content,
         manufacturers_without_person: without_person,
     })
+}
+
+fn has_goods_to_ship(rows: &StoreRows, products: &[ProductTile]) -> ApiResult<bool> {
+    for tile in products {
+        let variants = rows.product(&tile.slug)?.map(|product| product.variants).unwrap_or_default();
+        if variants.iter().any(|variant| !variant.handling.needs_no_shipping) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+fn missing_pages(rows: &StoreRows, country: &str) -> ApiResult<Vec<LegalRole>> {
+    let duties = &rows.offers.rules.consumer;
+    let only_sent = duties.confirmation_pages.iter().filter(|role| !duties.required_pages.contains(role));
+    let required = Vec::from_iter(duties.required_pages.iter().chain(only_sent).copied());
+
+    let imprint = WITH_IMPRINT.split(' ').any(|code| code == country).then_some(LegalRole::Imprint);
+    let advised = imprint.into_iter().chain([LegalRole::Terms, LegalRole::Privacy, LegalRole::Returns]);
+
+    let pages = rows.view().legal_pages()?;
+    let mut missing: Vec<LegalRole> = if required.is_empty() { advised.collect() } else { required };
+    missing.retain(|role| pages.iter().all(|page| page.role != Some(*role)));
+    Ok(missing)
+}
+
+fn has_mail(api: &ApiState, rows: &StoreRows, confirms_by_mail: bool) -> ApiResult<bool> {
+    // Only the active channel has the name of its medium as its code.
+    let mail = rows.view().document_by_code::<NotificationChannel>(Medium::Email.as_str())?;
+    let mail = mail.map(|document| document.read::<NotificationChannel>()).transpose()?;
+    let lineage = api.lineage().unwrap_or_default();
+    Ok(mail.is_some_and(|mail| !confirms_by_mail || (mail.carries(Scene::OrderConfirmed) && mail.may_send(lineage))))
+}
+
+fn has_seller(set: &RuleSet, invoices: &InvoiceSettings) -> bool {
+    let needs_tax_number = set.tax.policy.is_some() && issues_eu_vat_ids(set.trade.country.as_str());
+    let lacks_tax_number = needs_tax_number && invoices.vat_id.is_none() && invoices.tax_no.is_none();
+    invoices.seller_name.is_some() && invoices.seller_address.is_some() && !lacks_tax_number
+}
+
+fn has_delivery_times(set: &RuleSet) -> bool {
+    let mut zones = active_templates(set).flat_map(|template| &template.zones);
+    ships_at_home(set) && zones.all(|zone| zone.no_delivery || zone.delivery_days.is_some())
 }
 
 /// Counts the published goods that lack a fact. `None` while the node prepares its lists.
