@@ -243,6 +243,24 @@ async fn a_retired_key_keeps_its_sessions_and_links_and_makes_no_new_ones() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_link_to_unsubscribe_outlasts_its_key() {
+    let shop = KeyedShop::start().await;
+    let bench = &shop.bench;
+    bench.write(patch("/api/v2/settings", 1, json!({"public_url": "https://shop.example"}))).await.expect(200);
+    let ada =
+        text(&bench.write(post("/api/v2/customers", json!({"name": "Ada", "email": ADA}))).await.expect(201)["id"]);
+    let consent = ask(Method::PATCH, &format!("/api/v2/customers/{ada}")).json(&json!({"accepts_marketing": true}));
+    bench.write(consent).await.expect(200);
+    let file = bench.send(get("/api/v2/exports/subscribers?format=ndjson")).await;
+    let row: Value = serde_json::from_slice(&file.body).unwrap();
+
+    shop.change(OLD, NEW).await;
+    let path = text(&row["unsubscribe_url"]).replace("https://shop.example", "");
+    bench.send(ask(Method::POST, &path).without("authorization")).await.expect(202);
+    assert_eq!(bench.send(get("/api/v2/subscribers")).await.expect(200)["data"][0]["status"], "UNSUBSCRIBED");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_retired_key_resets_only_passwords_that_were_requested() {
     let (shop, mut mailbox) = (KeyedShop::start().await, Mailbox::start());
     let (bench, api) = (&shop.bench, &shop.bench.state);
@@ -337,6 +355,21 @@ async fn a_restored_shop_changes_to_the_key_of_its_configuration() {
         shop.reopen("fresh", "");
         shop.bench.send(link).await.expect(200);
     }
+}
+
+/// The shop has only the hash of such a code, so it cannot compute another.
+#[tokio::test(flavor = "multi_thread")]
+async fn an_imported_gift_card_pays_after_its_key_is_revoked() {
+    let mut shop = KeyedShop::start().await;
+    shop.bench.import("", "Gift card code,Balance,Currency\nAAAA-BBBB-1111,25.00,CNY\n").await;
+    let sku = shop.bench.sku("TEA", 100, 1).await;
+    let order = shop.bench.place(&shop.bench.account(100).await, &[(&sku, 1)]).await.expect(201);
+
+    shop.change(OLD, NEW).await;
+    shop.step("retire", json!({"key_id": key_id(OLD), "revoke": true})).await.expect(200);
+    shop.reopen(NEW, "");
+    let path = format!("/api/v2/orders/{}/gift-cards", text(&order["order_no"]));
+    assert_eq!(shop.bench.write(post(&path, json!({"code": "AAAA-BBBB-1111"}))).await.expect(200)["status"], "PAID");
 }
 
 /// go-gitea/gitea#16832, autonnel/autonnel#15, mastodon/mastodon#10607: nothing named what a lost key had encrypted.

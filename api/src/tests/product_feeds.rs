@@ -86,6 +86,21 @@ async fn each_variant_has_the_price_and_the_stock_of_the_page_that_it_links_to()
     assert_eq!(values(&xml, "availability"), ["in stock", "out of stock"]);
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn the_price_of_a_flash_sale_leaves_the_feed_with_its_last_unit() {
+    let shop = FeedingShop::start().await;
+    let bench = &shop.bench;
+    let sku = text(&shop.product("Tea", &[(1_000, 5); 2], json!({})).await["variants"][1]["sku_id"]);
+    create(bench, "/api/v2/flash-sales", json!({"code": "FLASH", "sku_id": sku, "price_minor": 100, "quota": 1})).await;
+    let (_, file) = shop.feed(json!({"service": "GOOGLE"})).await;
+    assert_eq!(values(&shop.fetch(&file).await, "sale_price"), ["1.00 CNY"]);
+
+    bench.place(&bench.account(100).await, &[(&sku, 1)]).await.expect(201);
+    let xml = shop.fetch(&file).await;
+    assert_eq!(values(&xml, "sale_price"), [""; 0]);
+    assert_eq!(values(&xml, "price"), ["10.00 CNY"; 2]);
+}
+
 /// facebook/facebook-for-woocommerce#692: the merchant learned of missing data only from the service.
 /// umbraco/Umbraco.Commerce.Issues#842: one product made the whole file invalid.
 #[tokio::test(flavor = "multi_thread")]

@@ -361,6 +361,13 @@ async fn the_time_for_a_review_ends_without_one_being_written() {
     assert_eq!(shop.reviewable(&bought).await, json!({"until": null, "products": []}));
     shop.review(&bought, json!({})).await.problem(409, "INVALID_TRANSITION");
     assert_eq!(shop.bench.send(get(REVIEWS)).await.expect(200)["data"], json!([]));
+    shop.photo(&bought, 4).await.problem(409, "INVALID_TRANSITION");
+
+    shop.set(json!({"review_days": 3})).await;
+    let review = shop.review(&bought, json!({})).await.expect(201);
+    clock.leap(&shop.bench, DAY_MS).await;
+    shop.review(&bought, json!({"rating": 1})).await.problem(409, "INVALID_TRANSITION");
+    shop.bench.write(with(removal(&review), &bought.token)).await.expect(200);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -6,6 +6,7 @@
 mod callbacks;
 mod checkout;
 mod coupon_rush;
+mod gift_card;
 mod new_guests;
 
 use std::{
