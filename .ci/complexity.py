@@ -56,7 +56,7 @@ def report_complexity(lizard: Path, files: list[str]) -> None:
 
 def report_duplication(jscpd: Path, files: list[str]) -> None:
     options = ["--min-lines=5", "--min-tokens=50", "--fail-on-empty", "--reporters=json", f"--output={REPORTS}"]
-    subprocess.run([jscpd, *options, *files], cwd=ROOT, check=True, stdout=subprocess.DEVNULL)
+    subprocess.run([jscpd, "--absolute", *options, *files], cwd=ROOT, check=True, stdout=subprocess.DEVNULL)
 
     total = json.loads((REPORTS / "jscpd-report.json").read_text())["statistics"]["total"]
     print(
