@@ -7,7 +7,7 @@ use agora_domain::{Money, fields::FIELD_PREFIX};
 use agora_views::products::{NumberRange, PropertyCount};
 use maud::{Markup, html};
 
-use crate::{list_choice::ListChoice, rows::StoreRows, tiles::TilePage, visit::Visit};
+use crate::{attribute_names::AttributeNames, list_choice::ListChoice, rows::StoreRows, tiles::TilePage, visit::Visit};
 
 /// A list without properties needs more products than this to have a form.
 const FEW_PRODUCTS: usize = 8;
@@ -76,8 +76,8 @@ fn range_in(filter: &str, values: &[PropertyCount]) -> Option<NumberRange> {
 }
 
 /// Returns a chosen filter as buyers read it, if the form shows it.
-fn described(page: &TilePage, filter: &str) -> Option<String> {
-    let exact = counted(page, filter).map(|one| format!("{}: {}", one.name, one.value));
+fn described(names: &AttributeNames, page: &TilePage, filter: &str) -> Option<String> {
+    let exact = counted(page, filter).map(|one| format!("{}: {}", names.title(one), one.value));
     exact.or_else(|| {
         page.properties.iter().find_map(|values| {
             let NumberRange { low, high } = range_in(filter, values)?;
@@ -115,10 +115,11 @@ fn range_inputs(visit: &Visit, choice: &ListChoice<'_>, values: &[PropertyCount]
 
 /// It has no position, so another filter leads to the first page.
 fn form(visit: &Visit, path: &str, choice: &ListChoice<'_>, page: &TilePage) -> Markup {
+    let names = AttributeNames::of_visit(visit);
     let mut kept = choice.widened().parameters();
     kept.extend(visit.given_language().map(|language| ("lang", language.to_owned())));
     // A chosen value that no found product has stays until its link removes it.
-    let uncounted = choice.filters.iter().filter(|filter| described(page, filter).is_none());
+    let uncounted = choice.filters.iter().filter(|filter| described(&names, page, filter).is_none());
     kept.extend(uncounted.map(|filter| ("filter", filter.clone())));
     let limits = [("price_min", visit.say("Minimum")), ("price_max", visit.say("Maximum"))];
     let lists = page.properties.iter().filter(|values| range_name(values).is_none());
@@ -129,7 +130,7 @@ fn form(visit: &Visit, path: &str, choice: &ListChoice<'_>, page: &TilePage) -> 
             form action=(path) aria-label=(visit.say("Filters")) {
                 @for (name, value) in &kept { input type="hidden" name=(name) value=(value); }
                 @for (number, values) in lists.enumerate() {
-                    @let name = values.first().map_or("", |one| one.name.as_str());
+                    @let name = values.first().map_or("", |one| names.title(one));
                     details open[number < UNFOLDED_MAX || values.iter().any(|one| one.is_chosen)] {
                         summary dir="auto" { (name) }
                         div role="group" aria-label=(name) {
@@ -158,12 +159,18 @@ fn form(visit: &Visit, path: &str, choice: &ListChoice<'_>, page: &TilePage) -> 
 }
 
 fn chosen(visit: &Visit, path: &str, choice: &ListChoice<'_>, page: &TilePage) -> Markup {
+    let names = AttributeNames::of_visit(visit);
+    let uncounted = |filter: &str| match filter.split_once(':') {
+        Some((name, value)) => format!("{}: {value}", names.shown(name)),
+        None => filter.to_owned(),
+    };
+
     let mut links: Vec<(String, ListChoice<'_>)> = Vec::new();
     for filter in &choice.filters {
-        let name = described(page, filter);
+        let name = described(&names, page, filter);
         let mut rest = choice.clone();
         rest.filters.retain(|other| other != filter);
-        links.push((name.unwrap_or_else(|| filter.replacen(':', ": ", 1)), rest));
+        links.push((name.unwrap_or_else(|| uncounted(filter)), rest));
     }
     let price = |minor| price_text(Money::new(minor, choice.currency), Some(choice.currency), visit.formats);
     if let Some(range) = range_text(choice.prices_minor.map(|minor| minor.map(price))) {

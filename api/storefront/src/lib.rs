@@ -26,6 +26,7 @@
 //! | [`assets`] | style sheets, scripts, typeface |
 
 mod assets;
+mod attribute_names;
 mod buying;
 pub mod cdn;
 mod checklist;

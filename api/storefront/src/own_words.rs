@@ -6,7 +6,7 @@ use std::{
 };
 
 use agora_api_base::{config::ApiConfig, parts::Part, response::problem::ApiResult, state::ApiState};
-use agora_domain::shop::ShopLanguage;
+use agora_domain::shop::{OfferedLanguages, ShopLanguage};
 use maud::{Markup, html};
 use serde_json::json;
 
@@ -29,21 +29,30 @@ impl Part for ParsedWords {
     }
 }
 
-/// Without `rows`, the visit gets the words that this node has read last.
-pub fn load(api: &ApiState, visit: &Visit, rows: Option<&StoreRows>) -> ApiResult<()> {
-    let id = ShopWords::id_of(visit.language).into();
+/// Without `rows`, returns the words that this node has read last.
+pub fn parsed(
+    api: &ApiState,
+    language: ShopLanguage,
+    offered: &OfferedLanguages,
+    rows: Option<&StoreRows>,
+) -> ApiResult<Option<Arc<ShopWords>>> {
+    let id = ShopWords::id_of(language).into();
     let stored = rows.map(|rows| rows.view().document::<ShopWords>(id)).transpose()?;
     let mut known = api.part::<ParsedWords>().0.lock().unwrap_or_else(PoisonError::into_inner);
     match stored {
-        Some(None) => drop(known.remove(&visit.language)),
-        Some(Some(document)) if known.get(&visit.language).is_none_or(|(index, _)| *index != document.index) => {
-            known.retain(|language, _| visit.offered.all().any(|offered| offered == *language));
-            known.insert(visit.language, (document.index, Arc::new(document.read()?)));
+        Some(None) => drop(known.remove(&language)),
+        Some(Some(document)) if known.get(&language).is_none_or(|(index, _)| *index != document.index) => {
+            known.retain(|kept, _| offered.all().any(|one| one == *kept));
+            known.insert(language, (document.index, Arc::new(document.read()?)));
         }
         _ => {}
     }
-    let mut words = known.get(&visit.language).map(|(_, words)| Arc::clone(words));
-    drop(known);
+    Ok(known.get(&language).map(|(_, words)| Arc::clone(words)))
+}
+
+/// Without `rows`, the visit gets the words that this node has read last.
+pub fn load(api: &ApiState, visit: &Visit, rows: Option<&StoreRows>) -> ApiResult<()> {
+    let mut words = parsed(api, visit.language, &visit.offered, rows)?;
 
     let tax_name = rows.and_then(|rows| rows.offers.rules.consumer.tax_name.as_deref());
     if let Some(name) = tax_name.filter(|_| visit.language == ShopLanguage::ENGLISH) {

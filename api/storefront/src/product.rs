@@ -15,6 +15,7 @@ use minijinja::{Value as Variable, context};
 use serde_json::{Value, json};
 
 use crate::{
+    attribute_names::AttributeNames,
     buying::{add_to_cart, tell_me},
     layout::{PageHead, ShopFrame, category_links},
     product_facts::{comparisons, safety},
@@ -151,8 +152,9 @@ fn properties(visit: &Visit, shop: &ShopFrame, product: &ShownProduct, of_varian
         date.text = visit.texts.local_day(&date.text);
     }
 
+    let names = AttributeNames::of_visit(visit);
     let attributes =
-        product.content.attributes.iter().map(|(name, value)| (attribute_name(visit, name), value, None::<Variable>));
+        product.content.attributes.iter().map(|(name, value)| (names.shown(name), value, None::<Variable>));
     let fields = fields.iter().map(|one| {
         (one.label.as_str(), &one.text, (one.kind == FieldType::Picture).then(|| field(one.kind, &one.value)))
     });
@@ -267,18 +269,6 @@ fn availability(shown: ShownAvailability) -> &'static str {
         ShownAvailability::Backorder => "BackOrder",
         ShownAvailability::Presale => "PreOrder",
         ShownAvailability::SoldOut | ShownAvailability::NotForSale => "OutOfStock",
-    }
-}
-
-/// Translates the names that imports give to attributes.
-fn attribute_name<'a>(visit: &'a Visit, name: &'a str) -> &'a str {
-    match name {
-        "Vendor" => visit.say("Vendor"),
-        "Brand" => visit.say("Brand"),
-        "Type" => visit.say("Type"),
-        "Product Category" | "Product category" => visit.say("Product category"),
-        "Weight" => visit.say("Weight"),
-        _ => name,
     }
 }
 

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::{category, contains, listed_titles, open, page, product, wait_for_search};
+use super::{category, change_settings, contains, listed_titles, open, page, product, wait_for_search};
 use crate::tests::{Bench, get, money, patch, post, text};
 
 /// Each variant is its colour, its size and its stock.
@@ -79,6 +79,27 @@ async fn filters_select_products_by_one_variant_and_count_them() {
     // PrestaShop/PrestaShop#6444
     let robots = String::from_utf8(open(&bench, "/robots.txt").await.body.to_vec()).unwrap();
     contains(&robots, &["Disallow: /*?*filter=\n", "Disallow: /*?*price_min=\n", "Disallow: /*?*sort=\n"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn imported_attributes_are_named_in_the_buyers_language_and_keep_their_keys() {
+    let bench = Bench::start().await;
+    change_settings(&bench, "/api/v2/settings", json!({"language": "de", "further_languages": []})).await.expect(200);
+    for (title, vendor) in [("Coat", "Acme"), ("Vest", "Bolt")] {
+        garment(&bench, title, 9_000, &[("Red", "S", 1)], json!({"attributes": {"Vendor": vendor}})).await;
+    }
+
+    contains(&page(&open(&bench, "/p/coat").await, 200), &[">Anbieter<"]);
+    let list = page(&open(&bench, "/search?filter=Vendor:Acme&filter=Type:Hat").await, 200);
+    contains(&list, &[">Anbieter: Acme ×<", ">Art: Hat ×<"]);
+    let list = page(&open(&bench, "/search?filter=Vendor:Acme").await, 200);
+    contains(&list, &[">Anbieter</summary>", "value=\"Vendor:Acme\" checked>", ">Anbieter: Acme ×<"]);
+
+    let coat = bench.send(get("/api/v2/storefront/products/coat")).await.expect(200);
+    assert_eq!(coat["attributes"], json!([{"name": "Vendor", "label": "Anbieter", "value": "Acme"}]));
+    let found = bench.send(get("/api/v2/storefront/products?properties=1")).await.expect(200);
+    let vendor = found["properties"].as_array().unwrap().iter().find(|one| one["name"] == "Vendor").unwrap();
+    assert_eq!([&vendor["label"], &vendor["values"][0]["filter"]], ["Anbieter", "Vendor:Acme"]);
 }
 
 // caciobanu/improved-magento-layered-navigation#103, PrestaShop/PrestaShop#15608

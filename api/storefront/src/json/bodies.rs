@@ -173,6 +173,9 @@ pub struct StorefrontProductPage<'a> {
 #[derive(Serialize, JsonSchema)]
 pub struct StorefrontProperty<'a> {
     pub name: &'a str,
+    /// The name to show, if it differs. The shop translates names that imports give, such as `Vendor`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub label: Option<String>,
     /// The 30 most frequent ones, with those that are chosen.
     pub values: Vec<StorefrontPropertyValue<'a>>,
 }
@@ -220,6 +223,9 @@ pub struct StorefrontVariantName {
 #[schemars(inline)]
 pub struct StorefrontAttribute {
     pub name: String,
+    /// The name to show, if it differs. The shop translates names that imports give, such as `Vendor`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub label: Option<String>,
     /// The text of the property.
     pub value: String,
 }

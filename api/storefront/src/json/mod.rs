@@ -58,6 +58,7 @@ use self::{
     views::{CatalogueJson, property, variant_name},
 };
 use crate::{
+    attribute_names::AttributeNames,
     checklist,
     finding::find,
     language,
@@ -307,7 +308,8 @@ async fn products(call: Call) -> ApiResult<Reply> {
             api.cursors.seal_ranked(&list, Cursor { after: last.uid().0, index: rows.index() }, key)
         });
         let data = page.tiles.iter().map(|tile| shown.tile(tile)).collect();
-        let properties = has_properties.then(|| page.properties.iter().map(|values| property(values)).collect());
+        let names = has_properties.then(|| AttributeNames::of_rows(shown.rows)).transpose()?;
+        let properties = names.map(|names| page.properties.iter().map(|values| property(&names, values)).collect());
         let count = page.count.filter(|_| is_counted);
         let page = PageView { data, has_more: next_cursor.is_some(), next_cursor, as_of_index: rows.index() };
         let count = count.map(|count| CountView { value: count as u64, exact: true });

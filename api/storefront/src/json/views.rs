@@ -18,6 +18,7 @@ use super::bodies::{
     StorefrontVariantName,
 };
 use crate::{
+    attribute_names::AttributeNames,
     buying::quantity_max,
     cdn, look_json,
     offers::{PriceBasis, ShownOffer},
@@ -37,18 +38,26 @@ fn units_left(units: u64) -> Option<u64> {
     is_scarce(units).then_some(units)
 }
 
-pub fn property(values: &[PropertyCount]) -> StorefrontProperty<'_> {
+fn label(name: &str, shown: &str) -> Option<String> {
+    (shown != name).then(|| shown.to_owned())
+}
+
+pub fn property<'a>(names: &AttributeNames, values: &'a [PropertyCount]) -> StorefrontProperty<'a> {
     let shown = values.iter().map(|one| StorefrontPropertyValue {
         value: &one.value,
         filter: &one.filter,
         count: one.count,
         is_chosen: one.is_chosen,
     });
-    StorefrontProperty { name: values.first().map_or("", |one| &one.name), values: shown.collect() }
+    StorefrontProperty {
+        name: values.first().map_or("", |one| &one.name),
+        label: values.first().and_then(|one| label(&one.name, names.title(one))),
+        values: shown.collect(),
+    }
 }
 
 fn attribute(name: &str, value: &str) -> StorefrontAttribute {
-    StorefrontAttribute { name: name.to_owned(), value: value.to_owned() }
+    StorefrontAttribute { name: name.to_owned(), label: None, value: value.to_owned() }
 }
 
 fn measure((content, base): (ContentMeasure, ContentMeasure)) -> StorefrontMeasure {
@@ -158,7 +167,11 @@ impl CatalogueJson<'_> {
         let links = self.rows.breadcrumbs(content)?;
         let parents = std::iter::once(None).chain(links.iter().map(|link| Some(link.id)));
         let breadcrumbs = links.iter().zip(parents).map(|(link, parent)| self.category(link, parent));
-        let attributes = content.attributes.iter().map(|(name, value)| attribute(name, value));
+        let names = AttributeNames::of_rows(self.rows)?;
+        let attributes = content.attributes.iter().map(|(name, value)| StorefrontAttribute {
+            label: label(name, names.shown(name)),
+            ..attribute(name, value)
+        });
         let maker = product.manufacturer.as_ref();
         let person = maker.and_then(|maker| maker.responsible_person.as_ref());
         Ok(StorefrontProduct {
