@@ -2,6 +2,7 @@
 
 mod categories;
 mod filters;
+mod imported;
 mod own_fields;
 
 use http::Method;
