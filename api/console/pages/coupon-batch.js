@@ -2,8 +2,10 @@
 
 import { get, send, useList, useResource } from '../lib/api.js';
 import { download } from '../lib/browser.js';
+import { showsChina } from '../lib/foreign.js';
 import { number } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
+import { isInUse } from '../lib/places.js';
 import { href, route } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html, useState } from '../lib/ui.js';
@@ -109,7 +111,9 @@ function Terms({ rule, values, field }) {
           disabled=${rule.print > 0}
           help=${t('Anyone who knows the code can use it. Turn this off to print individual codes.')}
         />
-        ${values.public && html`<${Check} ...${field('listed', t('Offer it to everybody in the mini program'))} />`}
+        ${values.public && (showsChina() || isInUse('MINI_PROGRAMS') || rule.listed || values.listed) && html`
+          <${Check} ...${field('listed', t('Offer it to everybody in the mini program'))} />
+        `}
         <div class="grid-2">
           <${Count} ...${field('total_max', t('Coupons in total'))} placeholder=${t('No limit')} />
           <${Count} ...${field('per_customer_max', t('Coupons per customer'))} placeholder=${t('No limit')} />

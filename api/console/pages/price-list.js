@@ -3,6 +3,7 @@
 import { send } from '../lib/api.js';
 import { currencies, home } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
+import { isInUse } from '../lib/places.js';
 import { html } from '../lib/ui.js';
 import { Select } from '../components/fields.js';
 import { Card } from '../components/page.js';
@@ -53,7 +54,7 @@ const Form = ({ rule, values, field, locked }) => html`
     <aside class="stack">
       <${Card} title=${t('Applies to')}>
         <div class="stack">
-          <${LevelsField} addsTiers field=${field} />
+          <${LevelsField} addsTiers=${isInUse('AGENTS')} field=${field} />
           <${Select}
             ...${field('currency', t('Currency'))}
             disabled=${values.prices?.length > 0}

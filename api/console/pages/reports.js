@@ -7,7 +7,7 @@ import { route, setQuery } from '../lib/router.js';
 import { html } from '../lib/ui.js';
 import { Card } from '../components/page.js';
 import { Fault, Loading } from '../components/state.js';
-import { Filters, ROWS_MAX, chosenFilters, dimensions } from './reports/dimensions.js';
+import { Filters, ROWS_MAX, chosenFilters, dimensions, offeredDimensions } from './reports/dimensions.js';
 import { Change, Definition, DrillLink, SalesFigure, chosenMetric, salesFigures } from './reports/figures.js';
 import { Choice, ReportExport, ReportFrame } from './reports/frame.js';
 import { ImportedNote } from './reports/imported.js';
@@ -112,7 +112,7 @@ function Breakdown({ query: ofPage, currency }) {
   const metrics = columnsWith(main);
   const query = { ...ofPage, interval: undefined, dim: dims.join(','), sort: `-${main}`, currency };
   const { data, error, old } = useResource(PATH, { ...query, limit: all ? ROWS_MAX : FIRST_ROWS });
-  const others = Object.entries(names).filter(([id]) => id !== first);
+  const others = offeredDimensions(dims).filter(([id]) => id !== first);
   const hasRest = data?.rows.at(-1)?.rest;
   const notes = [
     data?.rows_overlap && t('A sale can be in several rows, so the rows add up to more than the total.'),
@@ -145,7 +145,7 @@ function Breakdown({ query: ofPage, currency }) {
       foot=${data?.rows.length > 0 && foot}
       end=${
         html`
-          <${Choice} name="dim" label=${t('Group by')} value=${first} options=${Object.entries(names)} />
+          <${Choice} name="dim" label=${t('Group by')} value=${first} options=${offeredDimensions(dims)} />
           <${Choice}
             name="second"
             label=${t('Then group by')}

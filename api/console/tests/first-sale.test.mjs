@@ -325,6 +325,16 @@ test(`a German shop fulfils its duties and is paid after at most ${COMPLETE_INPU
   assert.ok(inputs.length <= COMPLETE_INPUTS_MAX && entries.length <= MENU_ENTRIES_MAX);
   assert.doesNotMatch(String(entries), /Agents|Cluster|Gift cards/);
 
+  await open('/price-lists/new');
+  await see('Applies to');
+  assert.equal(await page.getByRole('button', { name: 'New agent tier' }).count(), 0);
+  await open('/coupons/batches/new');
+  await page.getByLabel('Public code').check();
+  assert.doesNotMatch(await page.locator('main').innerText(), /mini program/);
+  await open('/notifications/templates');
+  await page.locator('.scene-row').first().waitFor();
+  assert.doesNotMatch(String(await page.locator('.scene-row').allTextContents()), /agent/i);
+
   await open('/settings/all');
   assert.doesNotMatch(await page.locator('main').innerText(), /WeChat|Alipay|Baidu|fapiao/);
   await page.getByRole('link', { name: 'Agents Not in use' }).click();

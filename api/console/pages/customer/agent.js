@@ -2,6 +2,7 @@
 
 import { send } from '../../lib/api.js';
 import { t } from '../../lib/i18n.js';
+import { isInUse } from '../../lib/places.js';
 import { may } from '../../lib/session.js';
 import { html, useState } from '../../lib/ui.js';
 import { Button } from '../../components/actions.js';
@@ -19,6 +20,7 @@ export function AgentCard({ customer }) {
   const above = agent && isApproved(agent) ? agent.parent_id : customer.referrer_id;
   const mayChange = may('agents:write') && !customer.agent_id && !customer.erased_at;
   if (!may('agents:read') || (customer.registration === 'GUEST' && !customer.agent_id)) return null;
+  if (!isInUse('AGENTS') && !customer.agent_id && !customer.referrer_id) return null;
   return html`
     <${Card}
       title=${t('Agent')}

@@ -3,6 +3,7 @@
 import { useResource } from '../../lib/api.js';
 import { isLocal } from '../../lib/foreign.js';
 import { shopLanguages, t } from '../../lib/i18n.js';
+import { isInUse } from '../../lib/places.js';
 import { EU } from '../../lib/regions.js';
 import { href, route, setQuery } from '../../lib/router.js';
 import { session } from '../../lib/session.js';
@@ -21,8 +22,13 @@ const link = ({ scene, medium, language, template }) => html`
   </a>
 `;
 
-/** @param {string} scene */
-const isUsed = scene => scene !== 'order.vat_kept' || EU.includes(session.value?.shop?.country ?? '');
+const OF_AGENTS = /^(agent|balance|commission|withdrawal)\./;
+
+/** @param {string} scene @param {import('../../types').SceneText[]} texts */
+function isUsed(scene, texts) {
+  if (OF_AGENTS.test(scene)) return isInUse('AGENTS') || texts.some(one => one.scene === scene && one.template);
+  return scene !== 'order.vat_kept' || EU.includes(session.value?.shop?.country ?? '');
+}
 
 export default function Templates() {
   const { data, error } = useResource('/notification-templates', { language: route.value.query.language });
@@ -45,7 +51,7 @@ export default function Templates() {
             <ul>
               ${Object.entries(scenes).map(
                 ([scene, [name, when]]) =>
-                  isUsed(scene) && html`
+                  isUsed(scene, texts) && html`
                     <li class="card-part scene-row" key=${scene} aria-label=${name}>
                       <div>
                         <b class="strong">${name}</b>

@@ -3,6 +3,7 @@
 import { useResource } from '../../lib/api.js';
 import { number } from '../../lib/format.js';
 import { colon, t } from '../../lib/i18n.js';
+import { isInUse } from '../../lib/places.js';
 import { placeName } from '../../lib/regions.js';
 import { route, setQuery } from '../../lib/router.js';
 import { may } from '../../lib/session.js';
@@ -32,6 +33,10 @@ export const dimensions = () => ({
   agent: t('Agent'),
   tax_rate: t('Tax rate'),
 });
+
+/** Returns the ids and names to choose from. @param {string[]} [chosen] */
+export const offeredDimensions = (chosen = []) =>
+  Object.entries(dimensions()).filter(([id]) => id !== 'agent' || isInUse('AGENTS') || chosen.includes(id));
 
 /** @param {import('../../types').SalesKey} key */
 export function keyName({ dim, id, name }) {
@@ -129,7 +134,7 @@ function NewFilter() {
       <p class="head">${dimensions()[dim]}</p>
       <${FilterValues} dim=${dim} />
     `;
-  return Object.entries(dimensions()).map(([id, name]) => html`
+  return offeredDimensions().map(([id, name]) => html`
     <${Item} stay onClick=${() => setDim(id)}>
       ${name}
     <//>
