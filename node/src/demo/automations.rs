@@ -27,6 +27,12 @@ pub async fn create(client: &Client, customers: &[String], goods: &[&str]) -> an
     });
     client.post("/api/v2/automations", "demo-late", &late).await?.id()?;
 
+    let rating = json!({
+        "name": "Review request", "trigger": "order.delivered", "status": "PAUSED",
+        "steps": [{"action": "WAIT", "duration": "5d"}, {"action": "REQUEST_REVIEW"}],
+    });
+    client.post("/api/v2/automations", "demo-review-request", &rating).await?.id()?;
+
     let order = json!({
         "user_id": customers[10], "items": [{"sku_id": goods[0], "quantity": 12}],
         "address": address(10), "payment_provider": "cash_on_delivery",

@@ -53,6 +53,8 @@ pub struct DemoOffer {
 const CATEGORIES: [(&str, &str); 3] = [("Tea", "茶叶"), ("Teaware", "茶具"), ("Gifts", "礼盒")];
 /// Code of the product that is on sale, and its price in minor units.
 const SALE: (&str, i64) = ("MAT", 6_800);
+/// Code of the product that has a recommended price, and that price in minor units.
+const RECOMMENDED: (&str, i64) = ("KET", 69_800);
 /// The formatted end of the first product's description, in English and Chinese.
 const BREWING: [&str; 2] = [
     "\n\n## How to brew it\n\n- **3 g** for 150 ml\n- Water at **80 °C**\n- One minute; the leaves last for three cups",
@@ -322,6 +324,7 @@ pub async fn create(client: &Client, categories: &BTreeMap<&str, String>) -> any
     translations.push((everyday, json!({"name": "日常口粮"})));
 
     let mut skus = Vec::new();
+    let mut gifts = Vec::new();
     // The shop shows the newest products first.
     for goods in GOODS.iter().rev() {
         let category = categories.get(goods.category);
@@ -344,12 +347,19 @@ pub async fn create(client: &Client, categories: &BTreeMap<&str, String>) -> any
         }
         let created = client.post("/api/v2/products", &key, &body).await?;
         translations.push((created.id()?, goods.translation()));
+        if goods.category == "Gifts" {
+            gifts.push(created.id()?);
+        }
         let variants = created.body["variants"].as_array().context("the response contains no variants")?;
         for (at, variant) in variants.iter().enumerate() {
             let id = variant["sku_id"].as_str().context("a variant has no SKU")?;
             skus.insert(at, (goods.sku_code(at), id.to_owned()));
         }
     }
+
+    // The oldest gift comes first, unlike in a category that is not sorted by hand.
+    let path = format!("/api/v2/categories/{}", categories.get("Gifts").context("there is no category of gifts")?);
+    client.patch(&path, "demo-gifts-order", "*", &json!({"product_order": gifts})).await?.success()?;
     Ok(DemoGoods { skus, translations })
 }
 
@@ -466,6 +476,10 @@ impl Goods {
         });
         if self.code == SALE.0 {
             body["variants"][0]["sale"] = json!({"price": {"amount": SALE.1, "currency": CURRENCY}});
+        }
+        if self.code == RECOMMENDED.0 {
+            body["variants"][0]["compare_at_minor"] = json!(RECOMMENDED.1);
+            body["variants"][0]["compare_at_kind"] = json!("RECOMMENDED");
         }
         body
     }
