@@ -119,6 +119,10 @@ export function rejection({ code, detail, details = {} }) {
   if (detail?.startsWith('none of the orders waits for a parcel'))
     return t('Nothing can be shipped now. The items have been shipped, or wait for a refund or an after-sales decision.');
   if (detail?.startsWith('the buyer has no e-mail address')) return t('The customer has no e-mail address, or is blocked');
+  if (detail?.startsWith('gift cards without a usable code'))
+    return t(
+      'Some of these gift cards get a new code by e-mail. First set up e-mail and the public address of the shop, then import the file again.',
+    );
   if (details.reason === 'GIFT_CARD_ALLOWANCE') return t('This exceeds what you can give away in one day. Ask an owner.');
   if (details.reason === 'GIFT_CARD_SPENT')
     return t('{amount} of the gift card has been spent. Refund only the rest, as an amount.', { amount: money(details.spent) });

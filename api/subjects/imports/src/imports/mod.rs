@@ -103,7 +103,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             ])
             .describes(preview::parameter)
             .takes_file()
-            .may_fail_with(&[Code::LimitExceeded])
+            .may_fail_with(&[Code::LimitExceeded, Code::MailUnavailable])
             .starts::<DocumentView<Import>>(),
         Endpoint::get(start::PATH, Access::Shop, "listImports", list::list)
             .needs(Permission::CatalogRead)

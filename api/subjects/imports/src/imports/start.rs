@@ -7,6 +7,7 @@ use agora_api_base::{
     access::{
         auth::{Principal, key_hash},
         identity::read,
+        mail_links::accepts_mail,
     },
     documents::{change, json_text, path_id, show_written},
     endpoint::{Call, odd_answer},
@@ -53,6 +54,8 @@ struct FilePlan {
     changes_stock: bool,
     /// Whether its products have stock, which new variants begin with.
     has_opening_stock: bool,
+    /// Whether some gift cards get new codes, which leave the shop only by e-mail.
+    sends_codes: bool,
     open: Vec<FieldError>,
 }
 
@@ -81,6 +84,7 @@ impl FilePlan {
                 .catalogue
                 .variants()
                 .any(|variant| variant.on_hand > Some(0) || !variant.located.is_empty()),
+            sends_codes: file.catalogue.gift_cards.iter().any(|card| card.email.is_some()),
             open: open
                 .map(|question| {
                     let name = question.id.name();
@@ -125,6 +129,11 @@ pub async fn start(mut call: Call) -> ApiResult<Reply> {
         call.require_level(GiftCard::KIND.level)?;
         if !approval_rules(&call, &call.api.shop.read_local()?)?.is_owner() {
             return Err(Problem::new(Code::Forbidden, "a file with gift cards creates money: let an owner import it"));
+        }
+        if plan.sends_codes && !accepts_mail(&call.api, &call.api.shop.read_local()?)? {
+            let detail = "gift cards without a usable code get a new one by e-mail: first connect an e-mail channel, \
+                          and set public_url";
+            return Err(Problem::new(Code::MailUnavailable, detail));
         }
     }
     if plan.kind == ImportKind::Reviews {
