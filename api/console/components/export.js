@@ -18,7 +18,8 @@ export const pageFilters = names => () =>
 
 /**
  * @param {{ table: 'products' | 'stock' | 'prices' | 'redirects' | 'orders' | 'past-orders' | 'customers' | 'payments' | 'receipts' | 'refunds' | 'ledger'
- *   | 'invoices' | 'invoice-pdfs' | 'fapiao-requests' | 'subscribers' | 'reviews', name?: string, label?: string, query?: () => Record<string, string> }} props
+ *   | 'invoices' | 'invoice-pdfs' | 'fapiao-requests' | 'subscribers' | 'reviews' | 'gift-cards',
+ *   name?: string, label?: string, query?: () => Record<string, string> }} props
  * `query`: filters, for the tables that have some. `name`: that of the file.
  */
 export function Export({ table, name = table, label = t('Export'), query = () => ({}) }) {

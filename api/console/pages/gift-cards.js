@@ -9,6 +9,7 @@ import { html, useState } from '../lib/ui.js';
 import { Button } from '../components/actions.js';
 import { Icon, Time } from '../components/basic.js';
 import { FormDialog } from '../components/dialog-form.js';
+import { Export } from '../components/export.js';
 import { Amount, Text } from '../components/fields.js';
 import { cardBadge, cardFields, cardName, cardSources } from '../components/gift-cards.js';
 import { Page } from '../components/page.js';
@@ -48,14 +49,17 @@ export default function GiftCards() {
 
   const issue = async (/** @type {any} */ values) =>
     setCode((await send('POST', PATH, { ...values, email: values.email || null })).code);
-  const actions = may('wallets:write') && html`
-    <a class="btn" href=${href('/import', { kind: 'GIFT_CARDS' })}>
-      <${Icon} name="upload" size="s" />
-      ${t('Import')}
-    </a>
-    <${Button} kind="main" icon="plus" onClick=${() => setIssuing(true)}>
-      ${t('Issue gift card')}
-    <//>
+  const actions = html`
+    <${Export} table="gift-cards" />
+    ${may('wallets:write') && html`
+      <a class="btn" href=${href('/import', { kind: 'GIFT_CARDS' })}>
+        <${Icon} name="upload" size="s" />
+        ${t('Import')}
+      </a>
+      <${Button} kind="main" icon="plus" onClick=${() => setIssuing(true)}>
+        ${t('Issue gift card')}
+      <//>
+    `}
   `;
   return html`
     <${Page}

@@ -57,6 +57,8 @@ pub enum ExportedTable {
     PastOrders,
     /// Customers, with their contact data and the value of their orders
     Customers,
+    /// Gift cards with their balances, without codes; can be imported
+    GiftCards,
     /// Attempts to pay through a provider
     Payments,
     /// Refunds, with their payouts

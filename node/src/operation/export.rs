@@ -64,6 +64,7 @@ fn path(args: &ExportArgs, format: ExportedFormat) -> anyhow::Result<String> {
         ExportedTable::Orders => ("orders", true),
         ExportedTable::PastOrders => ("past-orders", false),
         ExportedTable::Customers => ("customers", false),
+        ExportedTable::GiftCards => ("gift-cards", false),
         ExportedTable::Payments => ("payments", true),
         ExportedTable::Refunds => ("refunds", true),
         ExportedTable::Ledger => ("ledger", true),
@@ -152,6 +153,7 @@ mod tests {
             ("prices --complete", "prices?format=csv&complete=1"),
             ("stock -o s.XLSX", "stock?format=xlsx"),
             ("customers --no-bom", "customers?format=csv&bom=0"),
+            ("gift-cards", "gift-cards?format=csv"),
             ("orders --from 2026-11-01", "orders?format=csv&reductions=1&created_gte=2026-11-01"),
             ("ledger -o l.ndjson --until 2026-11-30", "ledger?format=ndjson&created_lte=2026-11-30"),
         ] {

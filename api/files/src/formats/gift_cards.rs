@@ -5,6 +5,8 @@
 use std::collections::HashSet;
 
 use agora_domain::{
+    document::DocumentId,
+    id::PrefixedId,
     payments::GiftCard,
     time::{DAY_MS, Timestamp},
 };
@@ -142,8 +144,12 @@ impl RowReader for GiftCardRows {
                 let message = "enter the whole code of at least 8 characters, or a valid e-mail address for a new code";
                 return shelf.problems.skip(&place, ProblemCode::CardCodeMissing, message);
             };
-            // A spreadsheet drops leading zeros, and rounds long ids.
-            identity = format!("{id} {} {address}", last_characters.trim_start_matches('0'));
+            identity = match DocumentId::<GiftCard>::parse_prefixed(cells.text(self.id)) {
+                // An export of Agora has ids that its shop knows, and that outlast a change of the address.
+                Ok(exported) => exported.to_string(),
+                // A spreadsheet drops leading zeros, and rounds long ids.
+                Err(_) => format!("{id} {} {address}", last_characters.trim_start_matches('0')),
+            };
             email = Some(address);
         }
 

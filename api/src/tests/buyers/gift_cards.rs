@@ -3,8 +3,8 @@
 use agora_api_base::response::{schema::merge, time::Time};
 use futures_util::future::join_all;
 
-use super::*;
-use crate::tests::{mailbox::Mailbox, provider_bench::pass_minutes};
+use super::{restock::set_address, *};
+use crate::tests::{imports::counts, mailbox::Mailbox, provider_bench::pass_minutes, rules::check_fields};
 
 /// A shop with tea at 10.00 and a gift card at 50.00.
 struct CardShop {
@@ -345,6 +345,7 @@ async fn the_buyer_gets_the_code_staff_do_not_and_the_card_outlasts_an_erasure()
 async fn an_import_never_refills_a_card_and_its_undo_keeps_the_used_ones() {
     let shop = CardShop::open().await;
     shop.open_mail().await;
+    set_address(&shop.bench).await;
     shop.set(Method::PATCH, "settings", json!({"time_zone": "UTC"})).await;
     let file = "\u{feff}Gift card code;Balance;Currency;Expires on;Email;Enabled\r\n\
                 aaaa-bbbb-1111;25,50;CNY;2099-12-31;;yes\r\nAAAABBBB1111;9,00;CNY;;;yes\r\n\
@@ -365,6 +366,70 @@ async fn an_import_never_refills_a_card_and_its_undo_keeps_the_used_ones() {
     assert_eq!(conflicts.as_object().unwrap().len(), 1, "{conflicts}");
     assert_eq!(shop.bench.books().await["gift_cards"], -1_550);
     shop.bench.send(balance_check("AAAABBBB2222")).await.problem(404, "NOT_FOUND");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn cards_that_need_new_codes_are_imported_only_with_e_mail() {
+    let shop = CardShop::open().await;
+    let file = "Last characters,Balance,Currency,Email\n3333,7.00,CNY,ada@example.com\n";
+    shop.bench.write(imports::start("", file)).await.problem(409, "MAIL_UNAVAILABLE");
+    assert_eq!(shop.bench.books().await, json!({}));
+    let with_code = "Gift card code,Balance,Currency,Email\nAAAA-BBBB-1111,5.00,CNY,ada@example.com\n";
+    assert_eq!(counts(&shop.bench.import("", with_code).await), [1, 0, 0, 0]);
+
+    shop.open_mail().await;
+    set_address(&shop.bench).await;
+    assert_eq!(counts(&shop.bench.import("", file).await), [1, 0, 0, 0]);
+    assert!(shop.mail(1).await.contains("7.00"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn exported_cards_move_once_with_their_balances_and_get_new_codes() {
+    let old = CardShop::open().await;
+    let new = CardShop::open().await;
+    for shop in [&old, &new] {
+        shop.open_mail().await;
+        set_address(&shop.bench).await;
+    }
+    let kept = json!({"email": "bo@example.com", "expires_at": "2099-06-01T00:00:00.000Z", "note": "Late parcel"});
+    let card = old.post("gift-cards", merge([json!({"amount": money(1_750)}), kept.clone()])).await.expect(201);
+    let code = text(&card["code"]);
+    old.redeem(&old.place(1, 0).await, &code).await.expect(200);
+    // This card has no address.
+    old.issue(300).await;
+
+    for (format, created) in [("csv", 1), ("xlsx", 0)] {
+        let file = old.bench.send(get(&format!("/api/v2/exports/gift-cards?format={format}"))).await.body.to_vec();
+        let import = new.bench.import("", file.clone()).await;
+        assert_eq!(counts(&import), [created, 0, 1 - created, 0]);
+        assert_eq!(import["errors"], 1);
+        assert_eq!(counts(&old.bench.import("", file).await), [0, 0, 1, 0]);
+    }
+
+    check_fields(&new.read("gift-cards").await["data"][0], kept);
+    assert_eq!(new.bench.books().await["gift_cards"], -750);
+    assert!(new.mail(1).await.contains("7.50"));
+    new.bench.send(balance_check(&code)).await.problem(404, "NOT_FOUND");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_export_has_no_codes_no_masked_addresses_and_no_spendable_test_money() {
+    let shop = CardShop::open().await;
+    let guest = Shopper::guest(&shop.bench).await;
+    guest.put(&shop.card, 1).await;
+    let order = text(&guest.check_out(as_guest()).await.expect(201)["order_no"]);
+    shop.post(&format!("orders/{order}/pay"), json!({"provider": "mock"})).await.expect(200);
+    let code = shop.codes(&order).await.remove(0);
+
+    let row = shop.bench.exported_rows("gift-cards", "").await.remove(0);
+    check_fields(&row, json!({"email": "ada@example.com", "disabled": "yes", "obstacle": "TEST"}));
+    assert_eq!(row["last_characters"], code[15..]);
+    assert!(!row.to_string().contains(&code[..9]), "{row}");
+
+    let support = shop.bench.signed_in_as("SUPPORT").await;
+    let file = shop.bench.send(with(get("/api/v2/exports/gift-cards"), &support)).await;
+    let file = String::from_utf8_lossy(&file.body);
+    assert!(file.contains(&text(&row["id"])) && !file.contains('@'), "{file}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

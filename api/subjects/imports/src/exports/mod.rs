@@ -1,4 +1,5 @@
-//! `/exports`: products, stock, prices, redirects, reviews, orders, customers and printed codes as CSV, XLSX or NDJSON.
+//! `/exports`: products, stock, prices, redirects, reviews, orders, customers, gift cards and printed codes as CSV, XLSX
+//! or NDJSON.
 //!
 //! Each file shows the shop at one log index, which is in `X-Log-Index`. Only the figures of customers
 //! can be newer.
@@ -6,6 +7,7 @@
 mod catalogue;
 mod coupons;
 mod customers;
+mod gift_cards;
 mod redirects;
 mod reviews;
 
@@ -52,6 +54,10 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get("/api/v2/exports/customers", Access::Shop, "exportCustomers", customers::export)
             .needs(Permission::CustomersRead)
             .about("Returns all customers as a file, with their contact data and the value of their orders.")
+            .reads(&["format", "bom"]),
+        Endpoint::get("/api/v2/exports/gift-cards", Access::Shop, "exportGiftCards", gift_cards::export)
+            .needs(Permission::CustomersRead)
+            .about("Returns all gift cards with their balances as a file that can be imported. It has no codes.")
             .reads(&["format", "bom"]),
         Endpoint::get("/api/v2/exports/coupons", Access::Shop, "exportCoupons", coupons::export)
             .needs(Permission::PromotionsRead)

@@ -9,7 +9,8 @@ use agora_api_base::{
 };
 use agora_domain::{
     Command,
-    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
+    id::PrefixedId,
     payments::{GiftCard, GiftCardSource},
 };
 use agora_files::ImportedGiftCard;
@@ -19,7 +20,10 @@ use super::writer::{Done, StepPlan};
 /// A card that the shop has already keeps its balance, so that a second import cannot refill it.
 pub fn plan(api: &ApiState, view: &ReadView, row: &ImportedGiftCard) -> ApiResult<StepPlan> {
     let hash = code_hash(api, &row.identity);
-    let is_known = view.document_by_code::<GiftCard>(&hash)?.is_some()
+    let exported = DocumentId::<GiftCard>::parse_prefixed(&row.identity).ok();
+    let is_from_here = exported.map_or(Ok(None), |id| view.gift_card(id.uid()))?.is_some();
+    let is_known = is_from_here
+        || view.document_by_code::<GiftCard>(&hash)?.is_some()
         || view.latest::<GiftCard>(GiftCard::imported_as(&hash))?.is_some();
     if is_known {
         return Ok(StepPlan::Nothing);
