@@ -281,6 +281,25 @@ async fn a_verified_customer_alone_ends_a_refusal_and_needs_a_link_only_to_renew
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn consents_and_refusals_move_to_another_shop_as_customers() {
+    let old = MailingShop::start().await;
+    let new = MailingShop::start().await;
+    old.subscribe(ADA).await;
+    old.bench.send(one_click(&text(&old.export("").await[0]["unsubscribe_url"]))).await.expect(202);
+    old.subscribe("bo@example.com").await;
+
+    for query in ["", "?declined=1"] {
+        let file = old.bench.send(get(&format!("/api/v2/exports/subscribers{query}"))).await.body.to_vec();
+        check_fields(&new.bench.import("", file).await, json!({"kind": "CUSTOMERS", "errors": 0}));
+    }
+
+    let customers = new.bench.exported_rows("customers", "").await;
+    check_fields(&customers[0], json!({"email": "bo@example.com", "accepts_marketing": "yes"}));
+    check_fields(&customers[1], json!({"email": ADA, "accepts_marketing": "no"}));
+    assert_eq!(column(&new.export("").await, "consent"), json!(["IMPORT"]));
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn support_sees_neither_the_address_nor_the_proof() {
     let shop = MailingShop::start().await;
     shop.subscribe("bo@example.com").await;

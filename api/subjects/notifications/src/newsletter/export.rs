@@ -28,6 +28,7 @@ const COLUMNS: &[TableColumn] = &[
     TableColumn::text("email"),
     TableColumn::text("name"),
     TableColumn::code("language"),
+    TableColumn::code("accepts_marketing"),
     TableColumn::code("consent"),
     TableColumn::code("unsubscribe_url"),
     TableColumn::code("requested_at"),
@@ -116,8 +117,10 @@ fn cells(view: &ReadView, consent: MailConsent, source: &str, url: String) -> Ap
     let known = consent.accounts.iter().find(|account| account.is_known_to_shop());
     let name = known.map_or(Ok(None), |account| view.customer_name(account.account_id))?;
     let language = consent.language().map(|language| language.tag().to_owned());
+    let accepts_marketing = if consent.is_declined() { "no" } else { "yes" };
 
-    let mut cells = vec![consent.email, name.unwrap_or_default(), language.unwrap_or_default(), source.to_owned(), url];
+    let mut cells = vec![consent.email, name.unwrap_or_default(), language.unwrap_or_default()];
+    cells.extend([accepts_marketing.to_owned(), source.to_owned(), url]);
     if let Some(proof) = consent.subscriber.and_then(|(_, subscriber)| subscriber.proof) {
         cells.extend([proof.requested_at.to_string(), proof.requested_from]);
         cells.extend([proof.confirmed_at.to_string(), proof.confirmed_from, proof.wording]);
