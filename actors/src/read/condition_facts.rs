@@ -36,11 +36,14 @@ impl ReadView {
         let sources = Vec::from_iter(rules.promotions.values().flat_map(|rule| &rule.condition).chain(of_methods));
         let Some(bill) = order.bill().filter(|_| !sources.is_empty()) else { return Ok(false) };
 
-        let purchased = bill.lines.iter().filter(|line| !line.gift);
-        let sold =
-            Vec::from_iter(purchased.map(|line| SummedLine { line, units: line.quantity.into(), less_minor: 0 }));
+        let purchased = bill.lines.iter().zip(1..).filter(|(line, _)| !line.gift);
+        let sold = Vec::from_iter(purchased.map(|(line, id)| {
+            let units = if order.is_gift_card(id) { 0 } else { line.quantity.into() };
+            SummedLine { line, units, less_minor: 0 }
+        }));
         let mut left = Vec::new();
-        for units in kept.iter().filter(|units| matches!(units.fate, UnitsFate::Kept(_))) {
+        let kept_goods = kept.iter().filter(|units| !order.is_gift_card(units.line_id));
+        for units in kept_goods.filter(|units| matches!(units.fate, UnitsFate::Kept(_))) {
             let Some(bought) = sold.get(units.line_id as usize - 1) else { continue };
             let less_minor = (order.buyer_price_minor(units.line_id) - units.price_minor).max(0);
             left.push(SummedLine { line: bought.line, units: units.quantity.into(), less_minor });

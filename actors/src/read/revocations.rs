@@ -207,7 +207,9 @@ impl ReadView {
         // Coupons do not take free shipping away.
         let discounts = bill.lines.iter().flat_map(|line| &line.discounts);
         let automatic = discounts.filter(|off| bill.promotions[off.promotion as usize].coupon_code.is_none());
-        let goods = Money::new(bill.items_minor() - automatic.map(|off| off.amount_minor).sum::<i64>(), bill.currency);
+        let cards = order.gift_card_lines().iter().map(|id| bill.lines[*id as usize - 1].total_minor);
+        let uncounted_minor: i64 = automatic.map(|off| off.amount_minor).chain(cards).sum();
+        let goods = Money::new(bill.items_minor() - uncounted_minor, bill.currency);
         let fee_minor = |method| then.delivery_fee_minor(method, &lines, goods, place);
 
         // A free method without a delivery time may be a collection that is not marked as one.

@@ -148,7 +148,8 @@ impl KeptGoods<'_> {
     }
 
     fn purchased(&self) -> Vec<u32> {
-        (1..).zip(&self.bill.lines).filter(|(_, line)| !line.gift).map(|(id, _)| id).collect()
+        let goods = (1..).zip(&self.bill.lines).filter(|(id, line)| !line.gift && !self.order.is_gift_card(*id));
+        goods.map(|(id, _)| id).collect()
     }
 
     fn lose_quantity_price(&self, line: &BillLine, line_id: u32, rules: &RuleSet) -> bool {

@@ -82,6 +82,8 @@ pub(super) fn open_attempt(
         return Err(not_allowed(order, "has received its deposit already"));
     }
     let attempts = order.parts.iter().filter(|(_, part)| matches!(part, Part::AttemptOpened(_))).count();
+    let follows_card = from == OrderStatus::AwaitingBalance && order.payment_method() == Some(PaymentMethod::GiftCard);
+    let takes_transfer = from.awaits_payment() || follows_card;
     let events = match method {
         PaymentMethod::Balance => return Ok(extended(order, paid, source(order, payment))),
         _ if attempts >= ATTEMPTS_MAX => {
@@ -92,7 +94,7 @@ pub(super) fn open_attempt(
         }
         PaymentMethod::CashOnDelivery => pay_on_delivery(order, request.expected_total)?,
         _ if due.minor == 0 => return Err(not_allowed(order, "costs nothing: pay it with the provider balance")),
-        _ if method.is_like_transfer() && from.awaits_payment() => amend(order, "", vec![Part::PaymentMethod(method)]),
+        _ if method.is_like_transfer() && takes_transfer => amend(order, "", vec![Part::PaymentMethod(method)]),
         _ if from == OrderStatus::Created => transition(order, OrderStatus::Paying, Cause::Request, "", Vec::new())?,
         _ => Vec::new(),
     };

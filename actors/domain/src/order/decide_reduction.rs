@@ -43,7 +43,13 @@ pub(super) fn remove(order: &Order, removal: &Removal, context: &ReductionContex
     // A buyer who keeps nothing owes no shipping fee.
     let removal = Removal { shipping: removal.shipping || is_last, ..removal.clone() };
     let closes = is_last && order.can_become(OrderStatus::Closed);
-    reduce(order, removed_shares(order, &removal)?, &removal, closes, context)
+
+    let shares = removed_shares(order, &removal)?;
+    // After a shipment, the order could not be cancelled instead.
+    if !order.was_shipped() && order.buys_cards_with_cards_without(&shares) {
+        return Err(not_allowed(order, "would pay gift cards with a gift card: remove those too, or cancel it"));
+    }
+    reduce(order, shares, &removal, closes, context)
 }
 
 /// Closes a shipped order whose remaining cash will not arrive. It no longer charges for unshipped

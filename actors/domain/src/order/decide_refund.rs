@@ -176,13 +176,29 @@ fn from_receipts(order: &Order, id: Uid, scope: &RefundScope) -> Result<OrderRef
 }
 
 fn with_payouts(order: &Order, id: Uid, shares: RefundShares) -> OrderRefund {
+    let mut receipts = order.receipts_left();
+    receipts.reverse();
+    if !order.gift_card_lines().is_empty() {
+        // Cards have paid only for goods, so they are the first to get that money back, and the last to get any other.
+        let is_card = |left: &OrderPayout| left.method == PaymentMethod::GiftCard;
+        let others_minor: i64 = receipts.iter().filter(|left| !is_card(left)).map(|left| left.amount.minor).sum();
+        let mut room_minor = (shares.amount_minor() - order.for_cards_minor(&shares).min(others_minor)).max(0);
+        for left in receipts.iter_mut().filter(|left| is_card(left)) {
+            left.amount.minor = left.amount.minor.min(room_minor);
+            room_minor -= left.amount.minor;
+        }
+        receipts.sort_by_key(|left| !is_card(left));
+    }
+
     let mut missing_minor = shares.amount_minor();
-    let payouts = order.receipts_left().into_iter().rev().filter_map(|left| {
+    let payouts = receipts.into_iter().filter_map(|left| {
         let minor = missing_minor.min(left.amount.minor);
         missing_minor -= minor;
         (minor > 0).then(|| OrderPayout { amount: Money::new(minor, left.amount.currency), ..left })
     });
-    OrderRefund { id, payouts: payouts.collect(), shares, units: Vec::new() }
+    let mut payouts: Vec<_> = payouts.collect();
+    payouts.sort_by_key(|payout| std::cmp::Reverse(payout.receipt));
+    OrderRefund { id, payouts, shares, units: Vec::new() }
 }
 
 /// Adds the stock that a refund moves. It takes unshipped units first, unless a case decides.

@@ -127,18 +127,17 @@ impl Order {
         let left = self.receipts_left().into_iter().find(|left| left.payment == Some(payment))?;
         let minor = amount_minor.min(left.amount.minor).min(self.refundable_minor());
         let money = |minor| Money::new(minor, left.amount.currency);
-        let scope = match minor {
+        let shares = match minor {
             ..=0 => return None,
             // The replacement belongs to its exchange until it is shipped.
             _ if self.replaces().is_some() && !self.was_shipped() => return None,
             all if all == self.refundable_minor() && !self.was_shipped() && self.cases().is_empty() => {
-                RefundScope::Rest
+                self.refund_shares(&RefundScope::Rest).ok()?
             }
             // A deposit is only returned as a whole.
             _ if !self.is_paid() => return None,
-            part => RefundScope::Amount(money(part.min(self.free_minor()))),
+            part => self.refundable().of_amount(money(part.min(self.free_minor())), self.card_money_minor()).ok()?,
         };
-        let shares = self.refund_shares(&scope).ok()?;
         let payouts = vec![OrderPayout { amount: money(shares.amount_minor()), ..left }];
         Some(OrderRefund { id, shares, payouts, units: Vec::new() })
     }

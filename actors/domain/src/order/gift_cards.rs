@@ -81,7 +81,7 @@ impl Order {
     }
 
     /// Returns what the order charges for everything but cards.
-    pub(super) fn payable_for_goods(&self) -> Money {
+    pub fn payable_for_goods(&self) -> Money {
         let cards_minor =
             if self.gift_card_lines().is_empty() { 0 } else { self.for_cards_minor(&charged_shares(self)) };
         Money::new(self.payable().minor - cards_minor, self.total.currency)
@@ -101,6 +101,19 @@ impl Order {
         } else {
             Ok(amount)
         }
+    }
+
+    /// Returns the money that the order still has of the cards that have paid it.
+    pub(super) fn card_money_minor(&self) -> i64 {
+        let of_cards = self.receipts_left().into_iter().filter(|left| left.method == PaymentMethod::GiftCard);
+        of_cards.map(|left| left.amount.minor).sum()
+    }
+
+    /// Whether cards would pay for other cards once these shares are no longer charged.
+    pub(super) fn buys_cards_with_cards_without(&self, removed: &RefundShares) -> bool {
+        let goods_minor = self.payable_for_goods().minor - removed.amount_minor() + self.for_cards_minor(removed);
+        let keeps_cards = self.payable().minor - removed.amount_minor() > goods_minor;
+        keeps_cards && self.card_money_minor() > goods_minor.max(0)
     }
 
     pub(super) fn for_cards_minor(&self, shares: &RefundShares) -> i64 {

@@ -34,12 +34,12 @@ impl Order {
         self.refunded_quantity(line_id) + self.removed_quantity(line_id)
     }
 
-    /// Returns the price after discounts of the purchased units that are neither cancelled nor in a case.
+    /// Returns the price after discounts of the purchased goods that are neither cancelled nor in a case.
     pub fn unshipped_minor(&self) -> i64 {
         let lines = self.bill().into_iter().flat_map(|bill| &bill.lines).zip(self.line_progress());
-        let purchased = lines.filter(|(line, _)| !line.gift);
+        let purchased = lines.zip(1..).filter(|((line, _), id)| !line.gift && !self.is_gift_card(*id));
         purchased
-            .map(|(line, left)| {
+            .map(|((line, left), _)| {
                 share_of_units(line.total_minor - line.discount_minor(), left.free(false), line.quantity)
             })
             .sum()

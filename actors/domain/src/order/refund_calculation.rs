@@ -128,10 +128,29 @@ impl<'a> Refundable<'a> {
     /// withheld for gifts.
     pub(super) fn written_off(&self, amount: Money) -> RefundShares {
         let gross_minor = amount.minor.min(self.rest.gross_minor());
-        let mut shares = scaled(&self.rest, gross_minor, |left, part| self.part_of(left, part).tax_minor);
-        shares.lines.iter_mut().for_each(|line| line.quantity = 0);
-        shares.lines.retain(|line| line.share.amount_minor > 0);
+        // Money that has not arrived buys no gift card.
+        let of_cards_minor = gross_minor.min(self.order.for_cards_minor(&self.rest));
+        let shares = self.without_units(&self.rest, gross_minor, of_cards_minor);
         RefundShares { withheld_minor: gross_minor - amount.minor, ..shares }
+    }
+
+    /// Returns `minor` without units: `of_cards_minor` from the sold gift cards, and the rest from all else.
+    fn without_units(&self, whole: &RefundShares, minor: i64, mut of_cards_minor: i64) -> RefundShares {
+        let mut goods = whole.clone();
+        for line in goods.lines.iter_mut().filter(|line| self.order.is_gift_card(line.line_id)) {
+            line.share.amount_minor = 0;
+        }
+
+        let mut shares = scaled(&goods, minor - of_cards_minor, |left, part| self.part_of(left, part).tax_minor);
+        for (line, left) in shares.lines.iter_mut().zip(&whole.lines) {
+            line.quantity = 0;
+            if self.order.is_gift_card(line.line_id) {
+                line.share.amount_minor = left.share.amount_minor.min(of_cards_minor);
+                of_cards_minor -= line.share.amount_minor;
+            }
+        }
+        shares.lines.retain(|line| line.share.amount_minor > 0);
+        shares
     }
 
     /// Returns what is left of lines and shipping, without money that was withheld for gifts.
@@ -177,7 +196,7 @@ impl<'a> Refundable<'a> {
     pub(super) fn shares(&self, scope: &RefundScope) -> Result<RefundShares, CodedRefusal> {
         let mut shares = match scope {
             RefundScope::Units { lines, shipping } => self.of_units(lines, *shipping)?,
-            RefundScope::Amount(amount) => self.of_amount(*amount)?,
+            RefundScope::Amount(amount) => self.of_amount(*amount, 0)?,
             RefundScope::Rest => self.without_settled(false),
             RefundScope::Lines { lines, shipping } => self.of_lines(lines, *shipping)?,
             RefundScope::LinesAndFee { lines, shipping_minor } => RefundShares {
@@ -249,25 +268,18 @@ impl<'a> Refundable<'a> {
         shares
     }
 
-    fn of_amount(&self, amount: Money) -> Result<RefundShares, CodedRefusal> {
-        let mut free = self.without_settled(false);
+    /// Goods worth `spared_minor` were paid with other money, so sold gift cards lose theirs before them.
+    pub(super) fn of_amount(&self, amount: Money, spared_minor: i64) -> Result<RefundShares, CodedRefusal> {
+        let free = self.without_settled(false);
         let left = self.left_free();
         if amount.currency != left.currency || !(1..=left.minor).contains(&amount.minor) {
             return Err(self.exceeded(format!("cannot refund {amount}: {left} is left of the order")));
         }
 
         // Sold gift cards lose only what the other lines and the fee do not cover.
-        let mut of_cards_minor = (amount.minor - left.minor + self.order.for_cards_minor(&free)).max(0);
-        for line in free.lines.iter_mut().filter(|line| self.order.is_gift_card(line.line_id)) {
-            line.share.amount_minor = line.share.amount_minor.min(of_cards_minor);
-            of_cards_minor -= line.share.amount_minor;
-        }
-
-        let mut shares = scaled(&free, amount.minor, |left, part| self.part_of(left, part).tax_minor);
-        for line in &mut shares.lines {
-            line.quantity = 0;
-        }
-        Ok(shares)
+        let cards_minor = self.order.for_cards_minor(&free);
+        let uncovered_minor = amount.minor - (left.minor - cards_minor - spared_minor);
+        Ok(self.without_units(&free, amount.minor, uncovered_minor.clamp(0, cards_minor.min(amount.minor))))
     }
 
     fn exceeded(&self, detail: String) -> CodedRefusal {

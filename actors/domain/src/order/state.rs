@@ -257,11 +257,13 @@ impl Order {
     }
 
     /// Returns the growth points that the buyer received for paying the order, less the share of
-    /// its refunds.
+    /// its refunds. Gift cards earn and lose none.
     pub fn growth(&self) -> u64 {
         let points =
             self.latest(|part| if let Part::Growth(points) = part { Some(*points) } else { None }).unwrap_or(0);
-        let lost = i128::from(points) * i128::from(self.refunded_minor()) / i128::from(self.payable().minor.max(1));
+        let of_cards_minor: i64 = self.refunds().map(|refund| self.for_cards_minor(&refund.shares)).sum();
+        let refunded_minor = (self.refunded_minor() - of_cards_minor).max(0);
+        let lost = i128::from(points) * i128::from(refunded_minor) / i128::from(self.payable_for_goods().minor.max(1));
         points.saturating_sub(u64::try_from(lost).unwrap_or(points))
     }
 

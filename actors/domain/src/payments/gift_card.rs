@@ -41,7 +41,7 @@ pub struct GiftCard {
     pub code_hash: Option<String>,
     /// The encrypted code. It is not kept for a card that was imported with its code.
     pub sealed_code: Option<String>,
-    /// Identifies a card that was imported without its code, so that a second import skips it.
+    /// Identifies an imported card apart from its code, so that a second import skips it.
     pub import_hash: Option<String>,
     /// A disabled card keeps its balance, and pays nothing.
     pub disabled: bool,

@@ -611,3 +611,18 @@ async fn an_order_that_is_withdrawn_before_its_transfer_arrives_is_held_and_its_
         assert_eq!(mail.matches("your bank account").count(), 1, "{mail}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_sold_gift_card_does_not_make_standard_shipping_free() {
+    let shop = DistanceShop::new(Bench::with(Mailbox::config()).await).await;
+    let zone = json!({"regions": ["*"], "first": 99, "first_fee_minor": 500, "free_over_minor": 6_000});
+    let template = shop.act("shipping-templates", json!({"code": "SAVER", "by": "QUANTITY", "zones": [zone]})).await;
+    shop.act("shipping-methods", json!({"code": "SAVER", "template_id": template["id"]})).await;
+    let variant = json!({"code": "CARD", "price": money(5_000), "gift_card": true});
+    let product = shop.act("products", json!({"title": "Card", "status": "ACTIVE", "variants": [variant]})).await;
+    let card = text(&product["variants"][0]["sku_id"]);
+
+    let sale = shop.sell(&[shop.tea.as_str(), card.as_str()], 1, "pay ship").await;
+    shop.bench.write(sale.revoke(json!({"lines": [{"line_id": 1, "quantity": 2}]}))).await.expect(201);
+    assert_eq!(shop.settle(&sale).await, [2_500]);
+}

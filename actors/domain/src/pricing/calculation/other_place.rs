@@ -100,7 +100,8 @@ impl PlacedGoods<'_> {
     /// Returns the buyer's fee in a zone for the lowest and the highest amount that can have counted
     /// towards free shipping, which the bill does not record, and for the amount that is left.
     fn fees(&self, bill: &Bill, template: &ShippingTemplate, zone: &ShippingZone) -> [i64; 3] {
-        let purchased = || bill.lines.iter().filter(|line| !line.gift);
+        let is_card = |sku| self.lines.iter().any(|(article, _)| article.sku == sku && article.is_gift_card());
+        let purchased = || bill.lines.iter().filter(|line| !line.gift && !is_card(line.sku));
         let highest: i64 = purchased().map(|line| line.total_minor).sum();
         let lowest = highest - purchased().map(|line| line.discount_minor()).sum::<i64>();
         let fee_minor = fee(zone, size(self.lines.iter(), template.by));
