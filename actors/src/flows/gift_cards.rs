@@ -4,8 +4,9 @@ use agora_domain::{
     Kind, Money, OrderCommand, OrderId, Uid,
     document::{CodedRefusal, DocumentBody, DocumentId, DocumentOperation, DocumentRequest, RefusalCode},
     ledger::{LedgerAccount, Leg},
-    order::OfferedCard,
+    order::{OfferedCard, PaymentMethod},
     payments::{GiftCard, GiftCardAction, GiftCardSource},
+    shop::MethodObstacle,
     transaction::Outcome,
 };
 use serde_json::json;
@@ -67,7 +68,12 @@ async fn issue(checkout: &Checkout<'_>, card: &GiftCard) -> FlowResult<Decided> 
 }
 
 /// Cards and wallets share the daily allowance of those who give money away alone. Owners may exceed it.
-async fn take_allowance(checkout: &Checkout<'_>, id: Uid, amount: Money, decided: &mut Decided) -> FlowResult<()> {
+pub(super) async fn take_allowance(
+    checkout: &Checkout<'_>,
+    id: Uid,
+    amount: Money,
+    decided: &mut Decided,
+) -> FlowResult<()> {
     let rules = approvals::rules(checkout)?;
     let Some(allowance) = rules.credit_use(amount, checkout.now_ms).filter(|_| !rules.is_owner()) else {
         return Ok(());
@@ -106,7 +112,8 @@ pub(super) async fn pay(checkout: &Checkout<'_>, order: OrderId, id: Uid) -> Flo
 
     let origin = ReadView::of(checkout.rows.as_ref())?.origin_of_card(&seen.card)?;
     let is_test = origin.is_some_and(|order| order.is_test());
-    let card = OfferedCard { id, last_characters: seen.card.last_characters.clone(), balance: seen.balance, is_test };
+    let balance = usable_balance(checkout, order, seen.balance)?;
+    let card = OfferedCard { id, last_characters: seen.card.last_characters.clone(), balance, is_test };
     let levels = levels_for(checkout, order)?;
     let command = OrderCommand::PayByCard { card, now_ms, levels };
     let mut decided = move_order(checkout, order, command).await?;
@@ -117,4 +124,30 @@ pub(super) async fn pay(checkout: &Checkout<'_>, order: OrderId, id: Uid) -> Flo
         return Err(Halt::NotNow(Kind::Document, id.0));
     }
     Ok(decided)
+}
+
+/// Returns as much of a balance as leaves nothing due, or an amount that one of the shop's providers can collect.
+fn usable_balance(checkout: &Checkout<'_>, order: OrderId, balance: Money) -> FlowResult<Money> {
+    let due = ReadView::of(checkout.rows.as_ref())?.order(order)?.and_then(|order| order.amount_due());
+    let Some(due) = due.filter(|due| due.currency == balance.currency && due.minor > balance.minor) else {
+        return Ok(balance);
+    };
+
+    let rest = Money::new(due.minor - balance.minor, due.currency);
+    let rules = checkout.applied_rules()?;
+    let providers = rules.checkout.payment_methods.iter().filter(|method| method.needs_account());
+    let obstacles: Option<Vec<MethodObstacle>> = providers.map(|method| method.cannot_collect(rest)).collect();
+    let minimum = obstacles.into_iter().flatten().find_map(|obstacle| match obstacle {
+        MethodObstacle::BelowMinimum(minimum) => Some(minimum),
+        _ => None,
+    });
+
+    // If less than the minimum is due already, only several cards together can pay it.
+    let Some(minimum) = minimum.filter(|minimum| minimum.minor <= due.minor) else { return Ok(balance) };
+    if due.minor == minimum.minor {
+        let detail = format!("the gift card would leave less than {minimum} to pay: pay in another way");
+        let details = MethodObstacle::BelowMinimum(minimum).details(PaymentMethod::GiftCard);
+        return Err(refuse(checkout, CodedRefusal::new(RefusalCode::PaymentMethodUnavailable, detail, &details)));
+    }
+    Ok(Money::new(due.minor - minimum.minor, due.currency))
 }

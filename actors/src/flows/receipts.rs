@@ -10,7 +10,9 @@ use agora_domain::{
 use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt},
     flows::{
+        approvals,
         documents::take_name,
+        gift_card_sales, gift_cards,
         order_steps::{levels_for, move_order, pay},
         rule_checks::refuse,
     },
@@ -34,6 +36,7 @@ pub(super) async fn record(
     }
 
     let name = payment.claim_name();
+    let is_manual = payment.method.is_manual();
     let mut decided = if let Some(amount) = amount {
         let levels = levels_for(checkout, id)?;
         let command = OrderCommand::Receive { payment, amount, now_ms: checkout.now_ms, levels };
@@ -41,6 +44,10 @@ pub(super) async fn record(
     } else {
         Box::pin(pay(checkout, id, payment)).await?
     };
+    if is_manual {
+        take_sold_cards(checkout, amount, &mut decided).await?;
+    }
+
     let Some(name) = name.filter(|_| !decided.changes.is_empty()) else { return Ok(decided) };
     if !ReadView::of(checkout.rows.as_ref())?.is_set_up()? {
         return Ok(decided);
@@ -55,4 +62,16 @@ pub(super) async fn record(
         Err(Halt::Refuse(..)) if is_shared || is_own => Ok(decided),
         other => other.map(|()| decided),
     }
+}
+
+/// Staff can record a payment that never came, so the cards that it buys count as given away.
+async fn take_sold_cards(checkout: &Checkout<'_>, amount: Option<Money>, decided: &mut Decided) -> FlowResult<()> {
+    let Some(order) = gift_card_sales::changed_in(decided).next().cloned() else { return Ok(()) };
+    if !approvals::rules(checkout)?.needs_second_person() {
+        return Ok(());
+    }
+
+    let cards_minor = order.payable().minor - order.payable_for_goods().minor;
+    let given = Money::new(amount.map_or(cards_minor, |part| part.minor.min(cards_minor)), order.total.currency);
+    gift_cards::take_allowance(checkout, order.id.0, given, decided).await
 }

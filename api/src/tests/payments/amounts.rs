@@ -163,3 +163,15 @@ async fn paypal_collects_and_refunds_whole_forints() {
         assert_eq!([shop.fake.balance_minor(), collected(&shop).await], [left; 2]);
     }
 }
+
+#[tokio::test]
+async fn a_gift_card_leaves_a_rest_that_the_provider_can_collect() {
+    let shop = shop_in("EUR", Brand::Stripe).await;
+    let card = shop.write(post("/api/v2/gift-cards", json!({"amount": of("EUR", 4_980)}))).await.expect(201);
+    let (sale, _) = Guest::wanting(&shop, of("EUR", 5_000)).await.order("stripe").await;
+    let redeem = || post(&format!("/api/v2/orders/{}/gift-cards", sale.order_no), json!({"code": card["code"]}));
+
+    assert_eq!(shop.write(redeem()).await.expect(200)["amount_due"], of("EUR", 50));
+    shop.write(redeem()).await.problem(409, "PAYMENT_METHOD_UNAVAILABLE");
+    shop.write(sale.request(json!({"provider": "stripe"}))).await.expect(201);
+}
