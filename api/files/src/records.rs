@@ -262,6 +262,9 @@ pub struct ImportedGiftCard {
     /// Its code or, with `email`, what the file has instead.
     #[serde(skip)]
     pub identity: String,
+    /// Its id, if another Agora has exported it.
+    #[serde(skip)]
+    pub exported_id: Option<String>,
     /// The last four characters of its code in the other shop.
     pub last_characters: String,
     /// The address that gets a new code, because the file lacks the old one.

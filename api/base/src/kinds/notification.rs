@@ -299,8 +299,9 @@ impl Notification {
     }
 
     fn lane(&self) -> Option<u16> {
-        // Customers are invited by the thousand.
-        let is_bulk = self.scene == Scene::Invitation && self.customer_id.is_some();
+        // Customers are invited, and gift cards imported, by the thousand.
+        let is_bulk = (self.scene == Scene::Invitation && self.customer_id.is_some())
+            || (self.scene == Scene::GiftCardIssued && self.order_id.is_none());
         if self.scene.audience() == Audience::Mailbox && !is_bulk && !self.scene.is_advertising() {
             Some(Self::ACCOUNT_LANE)
         } else {
@@ -430,6 +431,9 @@ mod tests {
         let lane = |scene| Notification { scene, ..pending() }.due().map(|due| due.lane);
         assert_eq!(lane(Scene::PasswordReset), Some(Notification::ACCOUNT_LANE));
         assert_eq!([Scene::OrderPaid, Scene::Invitation].map(lane), [Medium::Email.lane(); 2]);
+
+        let imported = Notification { scene: Scene::GiftCardIssued, order_id: None, ..pending() };
+        assert_eq!(imported.due().map(|due| due.lane), Medium::Email.lane());
     }
 
     #[test]

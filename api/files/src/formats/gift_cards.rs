@@ -135,6 +135,7 @@ impl RowReader for GiftCardRows {
             return shelf.problems.skip(&place, ProblemCode::CodeDamaged, message);
         }
 
+        let exported_id = DocumentId::<GiftCard>::parse_prefixed(cells.text(self.id)).ok().map(|id| id.to_string());
         let mut identity = GiftCard::normal_code(typed);
         let mut email = None;
         let is_masked = typed.contains(['*', '•']) || identity.starts_with("XXXX");
@@ -144,12 +145,9 @@ impl RowReader for GiftCardRows {
                 let message = "enter the whole code of at least 8 characters, or a valid e-mail address for a new code";
                 return shelf.problems.skip(&place, ProblemCode::CardCodeMissing, message);
             };
-            identity = match DocumentId::<GiftCard>::parse_prefixed(cells.text(self.id)) {
-                // An export of Agora has ids that its shop knows, and that outlast a change of the address.
-                Ok(exported) => exported.to_string(),
-                // A spreadsheet drops leading zeros, and rounds long ids.
-                Err(_) => format!("{id} {} {address}", last_characters.trim_start_matches('0')),
-            };
+            // A spreadsheet drops leading zeros, and rounds long ids. Those of Agora also outlast a new address.
+            let described = || format!("{id} {} {address}", last_characters.trim_start_matches('0'));
+            identity = exported_id.clone().unwrap_or_else(described);
             email = Some(address);
         }
 
@@ -167,7 +165,8 @@ impl RowReader for GiftCardRows {
 
         let CellPlace { row, line, .. } = place;
         let note = fit_text(&one_line(&shelf.text(cells, self.note)), GiftCard::NOTE_CHARS_MAX);
-        let card = ImportedGiftCard { row, line, identity, last_characters, email, balance, expires_at, note };
+        let card =
+            ImportedGiftCard { row, line, identity, exported_id, last_characters, email, balance, expires_at, note };
         shelf.catalogue.gift_cards.push(card);
     }
 

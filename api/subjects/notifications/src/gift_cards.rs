@@ -11,8 +11,10 @@ use crate::templates::Variables;
 pub fn announcement(view: &ReadView, card: &GiftCard, draft: Notification) -> ApiResult<Option<Notification>> {
     let order = card.order_id.map_or(Ok(None), |id| view.order(id))?;
     let customer_id = order.map(|order| order.account);
+    // An import also brings cards that have expired.
+    let is_useless = card.resends == 0 && card.is_expired(draft.send_at.ms());
     let message = Notification { customer_id, order_id: card.order_id, address: card.email.clone(), ..draft };
-    Ok(card.can_be_sent().then_some(message))
+    Ok((card.can_be_sent() && !is_useless).then_some(message))
 }
 
 pub fn variables(

@@ -20,11 +20,13 @@ use super::writer::{Done, StepPlan};
 /// A card that the shop has already keeps its balance, so that a second import cannot refill it.
 pub fn plan(api: &ApiState, view: &ReadView, row: &ImportedGiftCard) -> ApiResult<StepPlan> {
     let hash = code_hash(api, &row.identity);
-    let exported = DocumentId::<GiftCard>::parse_prefixed(&row.identity).ok();
+    // An exported card is the same with and without its code.
+    let id_hash = row.exported_id.as_deref().map(|id| code_hash(api, id));
+    let exported = row.exported_id.as_deref().and_then(|id| DocumentId::<GiftCard>::parse_prefixed(id).ok());
     let is_from_here = exported.map_or(Ok(None), |id| view.gift_card(id.uid()))?.is_some();
     let is_known = is_from_here
         || view.document_by_code::<GiftCard>(&hash)?.is_some()
-        || view.latest::<GiftCard>(GiftCard::imported_as(&hash))?.is_some();
+        || view.latest::<GiftCard>(GiftCard::imported_as(id_hash.as_ref().unwrap_or(&hash)))?.is_some();
     if is_known {
         return Ok(StepPlan::Nothing);
     }
@@ -39,6 +41,7 @@ pub fn plan(api: &ApiState, view: &ReadView, row: &ImportedGiftCard) -> ApiResul
     } else {
         card.last_characters.clone_from(&row.last_characters);
         card.code_hash = Some(hash);
+        card.import_hash = id_hash;
     }
 
     let operation = DocumentOperation::Create(json_text(&card));
