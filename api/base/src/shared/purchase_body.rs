@@ -119,7 +119,8 @@ impl Call {
             expected_total: check.value(format_args!("{at}/expected_total"), given.expected_total),
             payment_method: given
                 .payment_provider
-                .and_then(|text| check.payment_method(format_args!("{at}/payment_provider"), &text)),
+                .and_then(|text| check.payment_method(format_args!("{at}/payment_provider"), &text))
+                .filter(|method| *method != PaymentMethod::GiftCard),
             queue_passes: self.queue_passes(check, at, &given.queue_tokens.unwrap_or_default()),
             note: check.long_text(format_args!("{at}/note"), given.note.unwrap_or_default(), TEXT_CHARS_MAX)?,
             items: items?,

@@ -1,5 +1,7 @@
 //! Promise: a gift card pays its balance once, only with its code, and is worth what was paid for it.
 
+mod mixed_orders;
+
 use agora_api_base::response::{schema::merge, time::Time};
 use futures_util::future::join_all;
 
@@ -406,6 +408,9 @@ async fn exported_cards_move_once_with_their_balances_and_get_new_codes() {
         assert_eq!(counts(&old.bench.import("", file).await), [0, 0, 1, 0]);
     }
 
+    let with_code = format!("id,balance,currency,gift card code\n{},7.50,CNY,{code}\n", text(&card["id"]));
+    assert_eq!(counts(&new.bench.import("", with_code).await), [0, 0, 1, 0]);
+
     check_fields(&new.read("gift-cards").await["data"][0], kept);
     assert_eq!(new.bench.books().await["gift_cards"], -750);
     assert!(new.mail(1).await.contains("7.50"));
@@ -547,4 +552,31 @@ async fn a_presale_is_held_if_the_rest_of_its_deposit_was_charged_back() {
     assert!(lost.status < 300, "{}", lost.json());
     assert_eq!(shop.pay(&order).await["status"], "ON_HOLD");
     assert_eq!(shop.bench.books().await["chargebacks"], 150);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_transfer_can_pay_the_balance_after_a_card_has_paid_the_deposit() {
+    let shop = CardShop::open().await;
+    shop.open_presale(-60_000).await;
+    let order = shop.place(1, 0).await;
+    shop.redeem(&order, &shop.issue(200).await).await.expect(200);
+
+    shop.post("payments", json!({"order_no": order, "provider": "bank_transfer"})).await.expect(201);
+    assert_eq!(shop.read(&format!("orders/{order}")).await["payment_provider"], "bank_transfer");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_holder_of_an_expired_imported_card_gets_no_code() {
+    let shop = CardShop::open().await;
+    shop.open_mail().await;
+    set_address(&shop.bench).await;
+    let file = "Last characters,Balance,Currency,Expires on,Email\n\
+                1111,9.00,CNY,2020-01-31,bo@example.com\n3333,7.00,CNY,,ada@example.com\n";
+    assert_eq!(counts(&shop.bench.import("", file).await), [2, 0, 0, 0]);
+
+    assert!(shop.mail(1).await.contains("7.00"));
+    assert_eq!(
+        column(&shop.read("notifications?scene=gift_card.issued").await["data"], "recipient"),
+        json!(["ada@example.com"])
+    );
 }

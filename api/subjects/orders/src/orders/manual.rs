@@ -250,10 +250,12 @@ async fn order_link(call: Call) -> ApiResult<Reply> {
     Ok(Reply::json(Success::Ok, &LinkToOrder { url }).read(view.index(), view.staleness()))
 }
 
-/// With the order's token, staff could act as the buyer. With either token, they could read hidden codes.
+/// With the order's token, staff could act as the buyer and read gift codes. With either token, they could read hidden codes.
 fn url_for_staff(call: &Call, view: &ReadView, order: &Order) -> ApiResult<Option<String>> {
     let id = order.id;
-    let token = if approval_rules(call, view)?.needs_second_person() {
+    let rights = approval_rules(call, view)?;
+    let may_read_cards = rights.is_owner() || (!call.caller.may_be_staff && call.may(Permission::WalletsWrite));
+    let token = if rights.needs_second_person() || (order.has_gift_cards() && !may_read_cards) {
         (order.manual_terms().is_some() && pay_token_is_valid(id, call.api.shop.wall_ms()))
             .then(|| call.api.tokens.payers.token(id.0))
     } else {
