@@ -213,6 +213,7 @@ const fn format(
 
 /// The name of Agora's export of past orders.
 pub const OWN_PAST_ORDERS: &str = "agora_past_orders";
+pub const PAYMENT_KEPT: &str = "payment_kept";
 /// The name of Agora's export of customers.
 pub const OWN_CUSTOMERS: &str = "agora_customers";
 

@@ -30,13 +30,22 @@ async fn the_export_of_past_orders_is_imported_unchanged() {
         "parcels": [{"tracking_no": "A1"}, {"carrier": "UPS", "tracking_no": "B2"}],
     });
     bench.write(post("/api/v2/past-orders", same_number)).await.expect(201);
+    for is_kept in [false, true] {
+        let cancelled = json!({
+            "source": "etsy", "number": format!("kept-{is_kept}"), "placed_at": "2021-03-02", "cancelled": true,
+            "payment_status": "PAID", "payment_kept": is_kept, "currency": "EUR", "total_minor": 500,
+        });
+        bench.write(post("/api/v2/past-orders", cancelled)).await.expect(201);
+    }
     let before = past_orders(&bench, "").await;
     let file = bench.send(get("/api/v2/exports/past-orders")).await.body.to_vec();
+    let rows = bench.send(get("/api/v2/exports/past-orders?format=ndjson")).await.body;
+    assert!(!String::from_utf8_lossy(&rows).contains(r#""order_refunded":null"#));
 
     let other = Bench::start().await;
-    assert_eq!(counts(&other.import("", file.clone()).await), [5, 0, 0, 0]);
+    assert_eq!(counts(&other.import("", file.clone()).await), [7, 0, 0, 0]);
     assert_eq!(past_orders(&other, "").await, before);
-    assert_eq!(counts(&bench.import("", file).await), [0, 0, 5, 0]);
+    assert_eq!(counts(&bench.import("", file).await), [0, 0, 7, 0]);
     assert_eq!(past_orders(&bench, "").await, before);
 }
 

@@ -23,7 +23,7 @@ use crate::{
     escape::unescape_code,
     fields::{ColumnField as Field, currency_in},
     problem::ProblemCode,
-    record_columns::OWN_PAST_ORDERS,
+    record_columns::{OWN_PAST_ORDERS, PAYMENT_KEPT},
     records::{ImportedLine, ImportedOrder, ImportedStatus},
     shelf::{Shelf, Skipped},
     table::{Cells, ColumnIndex, Columns, is_total},
@@ -414,6 +414,9 @@ fn read_head(row: &mut FieldRow<'_>, number: String) -> Result<ImportedOrder, Sk
     let (total, discount, shipping) = (price(Field::Total)?, price(Field::Discount)?, price(Field::ShippingFee)?);
     let tax = price(Field::Tax)?;
     let refunded = refund(row, currency)?;
+    // Agora's own export has a refund of 0 also if the old shop has stated none.
+    let kept_column = (0..row.cells.columns.len()).find(|at| row.cells.columns.key(*at) == PAYMENT_KEPT);
+    let is_kept = row.shelf.flag(&row.cells, kept_column);
     let coupons = packed_items::parts(row.raw(Field::Coupons), "code:");
     let email = row.email().unwrap_or_else(|Skipped| {
         row.change(Field::Email, ProblemCode::InvalidEmail, "the e-mail address cannot exist: it is left out");
@@ -452,7 +455,7 @@ fn read_head(row: &mut FieldRow<'_>, number: String) -> Result<ImportedOrder, Sk
         is_tax_included: false,
         total,
         refunded: PriceTag(Money::new(refunded.unwrap_or(0), currency)),
-        is_refund_stated: refunded.is_some(),
+        is_refund_stated: refunded.is_some_and(|minor| minor > 0 || is_kept != Some(false)),
         coupons: if coupons.is_empty() {
             row.list(Field::Coupons)
         } else {

@@ -13,7 +13,7 @@ use crate::{
     contacts::FieldColumns,
     field_cells::OwnFieldColumns,
     fields::{ColumnField, TableMode, currency_in},
-    record_columns::{OWN_CUSTOMERS, RecordFormat, named},
+    record_columns::{OWN_CUSTOMERS, PAYMENT_KEPT, RecordFormat, named},
     table::Columns,
 };
 
@@ -43,6 +43,7 @@ pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {
     }
     let items = packed_items::columns(columns, &fields, format.name);
     columns.take_only(|at| items.contains(&at) || fields.0.iter().any(|(taken, _)| *taken == at));
+    columns.take(&[PAYMENT_KEPT]);
     if format.name == OWN_CUSTOMERS {
         columns.take_all(|key, _| own_customers::IMPORTED.contains(&key).then_some(()));
         OwnFieldColumns::take(columns);

@@ -69,7 +69,9 @@ const LINE_COLUMNS: &[TableColumn] = &[
     TableColumn::number("quantity"),
     TableColumn::number("unit_price"),
 ];
-const COMPANY_COLUMNS: &[TableColumn] = &[TableColumn::text("company"), TableColumn::text("billing_company")];
+/// These follow the lines, so that older columns keep their places.
+const LAST_COLUMNS: &[TableColumn] =
+    &[TableColumn::text("company"), TableColumn::text("billing_company"), TableColumn::code("payment_kept")];
 
 fn amount(order: &PastOrder, minor: i64) -> String {
     Money::new(minor, order.currency).major().to_string()
@@ -99,7 +101,7 @@ fn order_cells(order: &PastOrder) -> Vec<String> {
         amount(order, order.shipping_minor),
         amount(order, order.tax_minor),
         amount(order, order.total_minor),
-        refund(order),
+        amount(order, order.refunded_minor),
         order.coupon_codes.join(SEPARATOR),
         order.shipping_method.clone(),
         order.payment_method.clone(),
@@ -123,7 +125,7 @@ pub async fn export(call: &Call, filter: PastOrderFilter) -> ApiResult<Reply> {
     let rows = call.view(Reading::Many).await?;
     let reader = WatchedClient::new(&call.api, call.caller.principal);
     download(call, rows, "past-orders", format, move |rows, output| {
-        let columns = [ORDER_COLUMNS, ADDRESS_COLUMNS, BILLING_COLUMNS, LINE_COLUMNS, COMPANY_COLUMNS].concat();
+        let columns = [ORDER_COLUMNS, ADDRESS_COLUMNS, BILLING_COLUMNS, LINE_COLUMNS, LAST_COLUMNS].concat();
         let mut file = TableWriter::begin(output, format, "Past orders", &columns)?;
         let mut after = None;
         loop {
@@ -131,11 +133,12 @@ pub async fn export(call: &Call, filter: PastOrderFilter) -> ApiResult<Reply> {
             found.count_buyers(&reader);
             for (_, order) in &found.orders {
                 let shared = order_cells(order);
-                let companies = [&order.shipping_address, &order.billing_address]
+                let [company, billing_company] = [&order.shipping_address, &order.billing_address]
                     .map(|address| address.as_ref().map(|address| address.company.clone()).unwrap_or_default());
+                let last = [company, billing_company, order.payment_kept.to_string()];
                 for at in 0..order.lines.len().max(1) {
                     let line = order.lines.get(at).map(|line| line_cells(order, line)).unwrap_or_default();
-                    file.row(&shared.iter().chain(&line).chain(&companies).collect::<Vec<_>>())?;
+                    file.row(&shared.iter().chain(&line).chain(&last).collect::<Vec<_>>())?;
                 }
             }
             after = found.next;
@@ -145,10 +148,4 @@ pub async fn export(call: &Call, filter: PastOrderFilter) -> ApiResult<Reply> {
         }
     })
     .await
-}
-
-/// Returns an empty cell for a cancelled order whose refund is not known.
-fn refund(order: &PastOrder) -> String {
-    let is_unknown = order.cancelled && order.refunded_minor == 0 && !order.payment_kept;
-    if is_unknown { String::new() } else { amount(order, order.refunded_minor) }
 }
