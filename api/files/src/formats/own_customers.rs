@@ -24,7 +24,8 @@ use crate::{
 };
 
 /// The names of those that are imported. Wallets are only reported.
-pub const IMPORTED: [&str; 4] = ["tax_exemptions", "registration", "customer_since", "further_addresses"];
+pub const IMPORTED: [&str; 5] =
+    ["tax_exemptions", "registration", "customer_since", "further_addresses", "consent_unconfirmed"];
 
 /// Maximum number of exemptions of a customer, and of characters in a certificate, as in the API.
 const EXEMPTIONS_MAX: usize = 60;
@@ -48,6 +49,7 @@ pub struct OwnCustomers {
     registration: Option<ColumnIndex>,
     since: Option<ColumnIndex>,
     addresses: Option<ColumnIndex>,
+    unconfirmed: Option<ColumnIndex>,
     wallet: Option<ColumnIndex>,
     currency: Option<ColumnIndex>,
     other_wallets: Option<ColumnIndex>,
@@ -63,12 +65,13 @@ pub struct OwnCustomers {
 impl OwnCustomers {
     pub fn new(columns: &Columns) -> Self {
         let find = |name: &str| (0..columns.len()).find(|at| columns.key(*at) == name);
-        let [exemptions, registration, since, addresses] = IMPORTED.map(find);
+        let [exemptions, registration, since, addresses, unconfirmed] = IMPORTED.map(find);
         Self {
             exemptions,
             registration,
             since,
             addresses,
+            unconfirmed,
             wallet: find("wallet"),
             currency: find("currency"),
             other_wallets: find("other_wallets"),
@@ -86,6 +89,13 @@ impl OwnCustomers {
     pub fn complete(&self, customer: &mut ImportedCustomer, cells: &Cells<'_>, shelf: &mut Shelf) {
         customer.tax_exemptions = self.exemptions(cells, shelf);
         customer.field_cells = self.own_fields.read(cells, shelf);
+
+        // The shop trusts the addresses of an import, and anybody could have registered this one.
+        if customer.accepts_marketing == Some(true) && shelf.flag(cells, self.unconfirmed) == Some(true) {
+            customer.accepts_marketing = None;
+            let message = "the address was never verified: its consent to marketing is left out";
+            shelf.problems.change(&cells.place(self.unconfirmed), ProblemCode::NotSupported, message);
+        }
 
         customer.addresses.extend(self.further_addresses(cells, shelf));
         let fields = FieldColumns(self.since.map(|at| (at, ColumnField::Date)).into_iter().collect());

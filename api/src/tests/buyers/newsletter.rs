@@ -8,6 +8,7 @@ use super::{
     *,
 };
 use crate::tests::{
+    imports::counts,
     mailbox::{Mail, Mailbox},
     reconciliations::shiftable_world,
     rules::{check_fields, check_invalid},
@@ -311,4 +312,16 @@ async fn support_sees_neither_the_address_nor_the_proof() {
     check_fields(&listed["data"][0], json!({"status": "SUBSCRIBED", "proof": null}));
     assert!(!listed.to_string().contains("bo@example.com"));
     shop.bench.send(with(get("/api/v2/exports/subscribers"), &support)).await.problem(403, "FORBIDDEN");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_unverified_tick_does_not_become_consent_in_another_shop() {
+    let old = MailingShop::start().await;
+    let new = MailingShop::start().await;
+    let (ada, _) = Shopper::customer(&old.bench, ADA).await;
+    ada.send(change("/api/v2/me/profile", json!({"accepts_marketing": true}))).await.expect(200);
+
+    let file = old.bench.send(get("/api/v2/exports/customers")).await.body.to_vec();
+    assert_eq!(counts(&new.bench.import("", file).await), [1, 0, 0, 0]);
+    assert_eq!(new.export("").await, json!([]));
 }

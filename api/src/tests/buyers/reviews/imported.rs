@@ -146,3 +146,13 @@ async fn an_export_has_addresses_only_for_readers_of_customers() {
     let file = String::from_utf8_lossy(&file.body);
     assert!(file.contains("Unchecked") && !file.contains('@'), "{file}");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn failed_rows_show_reviewers_only_to_readers_of_customers() {
+    let shop = ReviewedShop::start().await;
+    let import = shop.bench.import("", JUDGE_ME.replace("Fifth,,", "Fifth,fifth@example.com,")).await;
+
+    let rows = get(&format!("{}/failed-rows", imports::path(&import)));
+    assert_eq!(shop.bench.send(rows.clone()).await.status, 200);
+    shop.bench.send(with(rows, &shop.bench.signed_in_as("CATALOG").await)).await.problem(403, "FORBIDDEN");
+}

@@ -56,6 +56,7 @@ const COLUMNS: &[TableColumn] = &[
     TableColumn::text("other_wallets"),
     TableColumn::text("company"),
     TableColumn::text("tax_exemptions"),
+    TableColumn::code("consent_unconfirmed"),
 ];
 
 /// Returns the balances in other currencies than that of the shop, such as `EUR=5.00, JPY=300`.
@@ -94,6 +95,8 @@ pub async fn export(call: Call) -> ApiResult<Reply> {
                 let figures = figures.as_ref();
                 let customer = rows.content::<Customer>(account.id.0).map_err(io::Error::other)?;
                 let customer = customer.unwrap_or_else(|| Customer::of_account(account.id));
+                let is_proven = customer.is_known_to_shop() || customer.is_guest();
+                let is_unconfirmed = customer.accepts_marketing == Some(true) && !is_proven;
                 let mut addresses = customer.addresses.into_iter().map(|saved| caller.shown_address(saved.address));
                 let address = addresses.next().unwrap_or_else(|| caller.shown_address(Address::default()));
                 let further: Vec<Address> = addresses.collect();
@@ -128,6 +131,7 @@ pub async fn export(call: Call) -> ApiResult<Reply> {
                     } else {
                         json!(customer.tax_exemptions).to_string()
                     },
+                    if is_unconfirmed { "yes" } else { "" }.to_owned(),
                 ]);
                 let fields = caller.shown_customer_fields(&rules.fields, customer.fields);
                 cells.extend(keys.iter().map(|key| field_cell(fields.get(key))));

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 
 use agora_actors::spawn_blocking;
 use agora_api_base::{
+    access::auth::Principal,
     documents::path_id,
     endpoint::Call,
     request::headers::Reading,
@@ -13,11 +14,11 @@ use agora_api_base::{
         reply::Reply,
     },
 };
-use agora_domain::{catalogue::Import, document::DocumentBody, id::PrefixedId};
-use agora_files::{FileError, PickedRows, ReadFile, pick_rows};
+use agora_domain::{catalogue::Import, document::DocumentBody, id::PrefixedId, people::Permission};
+use agora_files::{FileError, ImportKind, PickedRows, ReadFile, pick_rows};
 
 use super::{
-    access::check_may_read,
+    access::{check_may_read, kind_of},
     issues::RowErrors,
     packed::{self, PackedFile},
     parts::stored_file,
@@ -35,6 +36,12 @@ pub async fn failed_rows(call: Call) -> ApiResult<Reply> {
     let missing = || Problem::not_found(Import::KIND.name, id.to_string());
     let import: Import = view.document(id)?.ok_or_else(missing)?.read()?;
     check_may_read(call.caller, &import)?;
+    // A file of reviews has the addresses of their authors.
+    let is_sender = matches!(call.principal(), Principal::Staff(id) if import.created_by == Some(id.into()));
+    if kind_of(&import)? == ImportKind::Reviews && !is_sender && !call.may(Permission::CustomersRead) {
+        return Err(Problem::new(Code::Forbidden, "the rows of reviews require the permission customers:read"));
+    }
+
     // There can be thousands.
     let errors = spawn_blocking(move || RowErrors::of(&view, id.uid())).await.map_err(Problem::storage)??;
     if errors.0.is_empty() {
