@@ -454,3 +454,22 @@ test('a gift card and the wallet pay a deposit, and leave the balance for later'
   const amounts = receipts.map(one => one.amount.amount);
   assert.deepEqual(amounts, [500, 4_500]);
 });
+
+test('a transfer pays the balance after a gift card has paid the deposit', async t => {
+  const { payment_methods } = await api('GET', '/config/checkout');
+  t.after(() => api('PATCH', '/config/checkout', { payment_methods }));
+  await api('PATCH', '/config/checkout', { payment_methods: ['bank_transfer'], bank_details: '杭州银行 3301 0000' });
+  const phone = await customer(t);
+  const { code } = await api('POST', '/gift-cards', { amount: cny(5_000) });
+
+  await choose(phone, box, '支付定金');
+  await phone.tap('使用礼品卡');
+  await phone.fill('卡密', code);
+  await phone.tap('查询');
+  await phone.tap('抵扣');
+  await phone.see('移除');
+  await phone.tap('提交订单');
+  await phone.see('应付尾款');
+  await phone.tap('立即支付');
+  await phone.see('杭州银行');
+});

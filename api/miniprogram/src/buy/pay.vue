@@ -42,9 +42,14 @@ const isDue = computed(
 const due = computed(() => order.value?.amount_due ?? order.value?.totals.grand_total);
 const deadline = computed(() => (isBalance.value ? order.value?.deadlines?.balance_until : order.value?.expire_time));
 const isHeld = computed(() => (order.value?.payment_provider ?? 'balance') === 'balance');
-const methods = computed(() =>
-  usableMethods(page.data?.settings?.payment_methods ?? [order.value?.payment_provider ?? ''], due.value, [], isHeld.value),
-);
+const instant = computed(() => page.data?.settings?.payment_methods ?? [order.value?.payment_provider ?? '']);
+// Only an order for gift cards has no method yet. No presale is paid in cash.
+const later = computed(() => {
+  const { payment_provider, payments, replaces } = order.value ?? {};
+  if (replaces || (payment_provider ?? 'gift_card') !== 'gift_card') return [];
+  return (page.data?.settings?.later_payment_methods ?? []).filter(id => isTransfer(id) || !payments?.length);
+});
+const methods = computed(() => usableMethods([...instant.value, ...later.value], due.value, [], isHeld.value));
 const method = computed(() =>
   due.value?.amount ? chosenMethod(methods.value, wantedMethod.value ?? order.value?.payment_provider) : 'balance',
 );
@@ -75,6 +80,10 @@ const result = computed(() => {
 
 async function pay() {
   if (!method.value) return;
+  if (later.value.includes(method.value)) {
+    await call('POST /payments', { body: { order_no: order.value!.order_no, provider: method.value } });
+    return page.reload();
+  }
 
   const failure = await payOrder(order.value!, method.value).catch(error => error);
   await page.reload();

@@ -55,6 +55,8 @@ pub struct StorefrontShop<'a> {
 pub struct StorefrontCheckout<'a> {
     /// The methods with which a buyer can pay a placed order at once.
     pub payment_methods: Vec<&'a str>,
+    /// Those of `bank_transfer` and `cash_on_delivery` that the shop offers. They can pay the rest after a gift card.
+    pub later_payment_methods: Vec<&'a str>,
     /// The account for bank transfers, as plain text. May be empty.
     pub bank_details: &'a str,
     /// Whether buyers can ask for a fapiao.

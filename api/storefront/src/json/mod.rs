@@ -235,8 +235,12 @@ async fn coupons(call: Call) -> ApiResult<Reply> {
 
 async fn checkout(call: Call) -> ApiResult<Reply> {
     answer(&call, 0, |_, shown| {
+        let offered = shown.rows.offers.rules.checkout.payment_methods.iter().map(|method| method.as_str());
         Ok(json_text(&StorefrontCheckout {
             payment_methods: shown.rows.instant_payment_methods()?,
+            later_payment_methods: offered
+                .filter(|name| matches!(*name, "bank_transfer" | "cash_on_delivery"))
+                .collect(),
             bank_details: &shown.rows.offers.rules.checkout.bank_details,
             collects_fapiao: shown.rows.billing_offer()?.is_some_and(|offer| offer.contains("fapiao")),
             takes_gift_cards: shown.rows.view().has_gift_cards(),

@@ -47,7 +47,7 @@ const facts = computed(() => {
   return [
     { name: '配送', value: variant.value?.availability === 'BACKORDER' ? '暂时缺货，到货后发出' : deliveries?.join('；') },
     { name: '退货', value: withdrawal_exception && `${withdrawal_exception === 'SEALED' ? '拆封后' : ''}不支持无理由退货` },
-    ...attributes,
+    ...attributes.map(({ label, name, value }) => ({ name: label ?? name, value })),
     ...shownFields(fieldsOn('product'), fields),
     ...shownFields(fieldsOn('variant'), variant.value?.fields),
     { name: '生产商', value: manufacturer && `${manufacturer.name}，${manufacturer.postal_address}` },

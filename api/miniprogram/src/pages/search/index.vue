@@ -99,7 +99,7 @@ function toggle(filter: string) {
 
     <AppSheet v-if="isFiltering" title="筛选" @close="isFiltering = false">
       <view v-for="property in properties" :key="property.name" class="cell">
-        <view class="label">{{ property.name }}</view>
+        <view class="label">{{ property.label ?? property.name }}</view>
         <view class="grow row wrap">
           <view
             v-for="one in property.values"
