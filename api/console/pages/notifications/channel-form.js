@@ -2,6 +2,7 @@
 
 import { send } from '../../lib/api.js';
 import { t } from '../../lib/i18n.js';
+import { isInUse } from '../../lib/places.js';
 import { session } from '../../lib/session.js';
 import { html } from '../../lib/ui.js';
 import { FormDialog } from '../../components/dialog-form.js';
@@ -10,7 +11,7 @@ import { Choices, Rows } from '../../components/inputs.js';
 import { KeyField } from '../settings/provider-account.js';
 import { CHANNELS } from './frame.js';
 import { messageServices, recipientLabel } from './services.js';
-import { audienceNames, optionsOf, scenesByAudience } from './words.js';
+import { audienceNames, isAboutAgents, optionsOf, scenesByAudience } from './words.js';
 
 /** @typedef {import('./frame.js').Channel} Channel */
 
@@ -30,6 +31,9 @@ export function ChannelForm({ service, old, isSpare, onSaved, onClose }) {
     staff_recipients: old?.staff_recipients ?? (service === 'SMTP' ? [session.value?.staff.email] : []),
     version: old?.version,
   };
+  /** Hidden scenes stay chosen, for a shop that gets agents later. @param {string} audience */
+  const choicesOf = audience =>
+    optionsOf(scenes[audience]).filter(([scene]) => isInUse('AGENTS') || !isAboutAgents(String(scene)));
   /** @param {any} values */
   const write = async ({ version, ...values }) => {
     // An empty secret stays as it is. Anything else that was emptied is removed.
@@ -64,7 +68,7 @@ export function ChannelForm({ service, old, isSpare, onSaved, onClose }) {
         </div>
         ${audiences.map(audience => html`
           <div class="scene-choices" key=${audience}>
-            <${Choices} ...${field('scenes', audienceNames()[audience])} options=${optionsOf(scenes[audience])} />
+            <${Choices} ...${field('scenes', audienceNames()[audience])} options=${choicesOf(audience)} />
           </div>
         `)}
         ${audiences.length > 1 && html`

@@ -12,7 +12,7 @@ import { Icon } from '../../components/basic.js';
 import { Select } from '../../components/fields.js';
 import { Card, UnloadedCard } from '../../components/page.js';
 import { MessagesPage } from './frame.js';
-import { audienceNames, mediumNames, scenesByAudience } from './words.js';
+import { audienceNames, isAboutAgents, mediumNames, scenesByAudience } from './words.js';
 
 /** @param {import('../../types').SceneText} text */
 const link = ({ scene, medium, language, template }) => html`
@@ -22,11 +22,9 @@ const link = ({ scene, medium, language, template }) => html`
   </a>
 `;
 
-const OF_AGENTS = /^(agent|balance|commission|withdrawal)\./;
-
 /** @param {string} scene @param {import('../../types').SceneText[]} texts */
 function isUsed(scene, texts) {
-  if (OF_AGENTS.test(scene)) return isInUse('AGENTS') || texts.some(one => one.scene === scene && one.template);
+  if (isAboutAgents(scene)) return isInUse('AGENTS') || texts.some(one => one.scene === scene && one.template);
   return scene !== 'order.vat_kept' || EU.includes(session.value?.shop?.country ?? '');
 }
 

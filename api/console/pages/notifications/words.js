@@ -1,6 +1,7 @@
 // Scenes, media, statuses and failures of messages, in words.
 
 import { t } from '../../lib/i18n.js';
+import { isInUse } from '../../lib/places.js';
 
 /** @typedef {import('../../types').Notification} Message */
 
@@ -58,7 +59,7 @@ export const scenesByAudience = () => ({
 
 /** @returns {Record<string, string>} */
 export const audienceNames = () => ({
-  BUYER: t('To buyers and agents'),
+  BUYER: isInUse('AGENTS') ? t('To buyers and agents') : t('To buyers'),
   STAFF: t('To staff'),
   MAILBOX: t('About accounts'),
   PHONE: t('Signing in by SMS'),
@@ -69,6 +70,9 @@ export const optionsOf = table => Object.entries(table).map(([value, [name]]) =>
 
 /** @returns {Record<string, string[]>} */
 export const allScenes = () => Object.assign({}, ...Object.values(scenesByAudience()));
+
+/** @param {string} scene */
+export const isAboutAgents = scene => /^(agent|balance|commission|withdrawal)\./.test(scene);
 
 /** @param {string} scene */
 export const sceneName = scene => allScenes()[scene]?.[0] ?? scene;

@@ -1,6 +1,7 @@
 // A storefront on another host: the sites that may call the API, and where links in messages lead.
 
 import { t } from '../../lib/i18n.js';
+import { isInUse } from '../../lib/places.js';
 import { html } from '../../lib/ui.js';
 import { Text } from '../../components/fields.js';
 import { Rows } from '../../components/inputs.js';
@@ -45,14 +46,16 @@ const Form = ({ field, values }) => html`
       <//>
     <//>
     <${FieldCard} title=${t('Links in messages')} foot=${t('An empty field keeps the built-in page.')}>
-      ${links().map(([name, label, path]) => html`
-        <${Text}
-          key=${name}
-          type="url"
-          placeholder=${(values.origins[0] || 'https://www.shop.example') + path}
-          ...${field(`links/${name}`, label)}
-        />
-      `)}
+      ${links()
+        .filter(([name]) => name !== 'agent' || isInUse('AGENTS') || values.links?.agent)
+        .map(([name, label, path]) => html`
+          <${Text}
+            key=${name}
+            type="url"
+            placeholder=${(values.origins[0] || 'https://www.shop.example') + path}
+            ...${field(`links/${name}`, label)}
+          />
+        `)}
     <//>
   </div>
 `;

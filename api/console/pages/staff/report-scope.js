@@ -2,6 +2,7 @@
 
 import { useList } from '../../lib/api.js';
 import { colon, comma, t } from '../../lib/i18n.js';
+import { isInUse } from '../../lib/places.js';
 import { countries, listedCode, placeName, regionsOf } from '../../lib/regions.js';
 import { may } from '../../lib/session.js';
 import { html } from '../../lib/ui.js';
@@ -95,21 +96,23 @@ function Lists({ value, onInput, problem }) {
       <${Adder} label=${t('Add a country…')} options=${countries()} onPick=${addPlace} />
       <${Adder} label=${t('Only certain regions…')} options=${narrower} onPick=${addPlace} />
     <//>
-    <${Group} label=${t('Agents')} fault=${agents.fault}>
-      ${line(
-        agents.value,
-        agents.value.map((id, at) => html`
-          <${AgentChip} key=${id} id=${id} onRemove=${() => agents.onInput(agents.value.toSpliced(at, 1))} />
-        `),
-      )}
-      ${may('agents:read') && html`
-        <${AgentField}
-          label=${t('Add an agent')}
-          value=${null}
-          onInput=${(/** @type {string} */ id) => agents.onInput([...agents.value, id])}
-        />
-      `}
-    <//>
+    ${(isInUse('AGENTS') || agents.value.length > 0) && html`
+      <${Group} label=${t('Agents')} fault=${agents.fault}>
+        ${line(
+          agents.value,
+          agents.value.map((id, at) => html`
+            <${AgentChip} key=${id} id=${id} onRemove=${() => agents.onInput(agents.value.toSpliced(at, 1))} />
+          `),
+        )}
+        ${may('agents:read') && html`
+          <${AgentField}
+            label=${t('Add an agent')}
+            value=${null}
+            onInput=${(/** @type {string} */ id) => agents.onInput([...agents.value, id])}
+          />
+        `}
+      <//>
+    `}
     <p class="small dim">
       ${t('Choose at least one entry. A sale must match each list that has entries. A category includes those below it.')}
     </p>
