@@ -116,7 +116,8 @@ async fn set_public_url(client: &Client, endpoints: &[Address]) -> anyhow::Resul
 }
 
 async fn create(client: &Client, endpoints: &[Address], shop_key: &str) -> anyhow::Result<Demo> {
-    let settings = json!({ "name": NAME, "further_languages": ["en", "de", "fr", "es", "ja"] });
+    let languages = ["en", "de", "fr", "es", "ja", "zh-TW", "it", "pt-PT", "nl", "pl", "ko"];
+    let settings = json!({ "name": NAME, "further_languages": languages });
     client.patch("/api/v2/settings", "demo-name", "*", &settings).await?.success()?;
     client.patch("/api/v2/config/order-numbers", "demo-prefix", "*", &json!({"prefix": "TEA"})).await?.success()?;
     // The protections would refuse what programs, tests and benchmarks do with a demo, such as many orders of
