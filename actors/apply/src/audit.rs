@@ -290,7 +290,7 @@ fn changes_referrer(rows: &dyn Rows, tables: &mut Tables, transaction: &Transact
 }
 
 /// Whether a new content may change what somebody pays for the same goods. Discounts also depend on
-/// the categories above a product's own, and on a customer's level.
+/// the categories above a product's own, on their conditions, and on a customer's level.
 fn acts_like_price(event: &DocumentEvent, before: Option<&str>) -> bool {
     let after = if let DocumentEvent::Written { body, .. } = event { Some(&**body) } else { None };
     if event.kind() == Product::KIND.number {
@@ -303,9 +303,13 @@ fn acts_like_price(event: &DocumentEvent, before: Option<&str>) -> bool {
             |body: Option<&str>| Customer::parse(body.filter(|body| body.contains("\"level\":\""))?).ok()?.level;
         return level(before) != level(after);
     }
-    let parent = |body: &str| Category::parse(body).ok().and_then(|category| category.parent_id);
-    event.kind() == Category::KIND.number
-        && before.zip(after).is_some_and(|(before, after)| parent(before) != parent(after))
+    if event.kind() != Category::KIND.number {
+        return false;
+    }
+
+    let [old, new] = [before, after].map(|body| Category::parse(body?).ok());
+    let has_moved = old.as_ref().zip(new.as_ref()).is_some_and(|(old, new)| old.parent_id != new.parent_id);
+    has_moved || old.and_then(|old| old.condition) != new.and_then(|new| new.condition)
 }
 
 /// Adds the subjects of a change, and returns its object if that has a list.

@@ -794,3 +794,22 @@ async fn an_order_of_staff_without_a_shipping_method_shows_the_cheapest_fee() {
     manager.send(step(&of_program, "address", json!({"address": to("CN")}))).await;
     assert!(bench.latest_amounts("money").await.contains(&amount("SHIPPING_WAIVED", 100)));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_condition_of_a_category_is_listed_with_the_prices_and_its_promotions() {
+    let bench = Bench::start().await;
+    let sale = text(&bench.write(post("/api/v2/categories", json!({"name": "Sale"}))).await.expect(201)["id"]);
+    let scope = json!({"category_ids": [sale]});
+    let promotion = json!({"code": "S", "name": "Clearance", "type": "PERCENT", "off_bps": 7_000, "scope": scope});
+    bench.write(post("/api/v2/promotions", promotion)).await.expect(201);
+
+    let worker = Worker::staff(&bench, "CATALOG").await;
+    let condition = "'laptop' in line.product.tags";
+    let below = json!({"name": "Mine", "parent_id": sale, "condition": condition});
+    for (request, event) in [
+        (patch(&format!("/api/v2/categories/{sale}"), 1, json!({"condition": condition})), "catalog.category.changed"),
+        (post("/api/v2/categories", below), "catalog.category.created"),
+    ] {
+        assert_eq!(worker.does(request, "prices", event).await["offers"][0]["name"], "Clearance");
+    }
+}

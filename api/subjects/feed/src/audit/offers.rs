@@ -95,6 +95,8 @@ pub fn offers_of(call: &Call, rows: &ReadView, index: u64, one: &AuditEvent) -> 
         && earlier_level(&one.before)?.as_ref() != Some(&level)
     {
         return of_level(call, rows, &level);
+    } else if *kind == Category::KIND.number && earlier_condition(&one.before)? != parse::<Category>(body)?.condition {
+        return of_categories(call, rows, &[], &[(*id).into()]);
     } else if let EarlierState::Content(earlier) = &one.before {
         return of_categories(call, rows, &categories_of(*kind, earlier)?, &categories_of(*kind, body)?);
     }
@@ -103,6 +105,11 @@ pub fn offers_of(call: &Call, rows: &ReadView, index: u64, one: &AuditEvent) -> 
 
 fn parse<T: DocumentBody>(body: &str) -> ApiResult<T> {
     T::parse(body).map_err(Problem::storage)
+}
+
+fn earlier_condition(before: &EarlierState) -> ApiResult<Option<String>> {
+    let EarlierState::Content(earlier) = before else { return Ok(None) };
+    Ok(parse::<Category>(earlier)?.condition)
 }
 
 fn earlier_level(before: &EarlierState) -> ApiResult<Option<String>> {
