@@ -381,3 +381,22 @@ async fn a_running_or_old_job_is_refused() {
     clock.leap(bench, 31 * DAY_MS).await;
     assert_eq!(reason(bench, &job).await, "TOO_OLD");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_older_past_order_keeps_its_data_when_its_new_customer_is_erased() {
+    let bench = &Bench::start().await;
+    let file = |email: &str| {
+        format!(
+            "Name,Email,Financial Status,Currency,Total,Created at,Lineitem name,Lineitem price,Notes\n\
+             #1,{email},paid,CNY,9.00,2020-02-20 12:00:00 +0000,Bag,9.00,Engraved\n"
+        )
+    };
+    import(bench, "", &file("")).await;
+    let job = import(bench, "", &file("ana@example.com")).await;
+    let ana = customer(bench, "ana").unwrap().account_id;
+
+    assert_eq!(bench.undo(&job).await, json!({}));
+    await_erasure(bench, ana).await;
+    let order = read(bench, "past-orders").await["data"][0].take();
+    assert_eq!(json!([order["customer_id"], order["email"], order["note"]]), json!([null, "", "Engraved"]));
+}

@@ -180,9 +180,10 @@ impl ErasureScope {
         if !is_own_cart && !self.claims(kind, &content) {
             return Ok(());
         }
-        // Staff can give a past order to another customer.
+        // Staff can give a past order to another customer, and an undo can leave it without one.
         let present = view.document_of_any_kind(*id)?.map(|document| parse(&document.body)).transpose()?;
-        if present.and_then(|present| self.is_owner(kind, &present)) != Some(false) {
+        let was_owned = *number == PastOrder::KIND.number && self.is_owner(kind, &content).is_some();
+        if present.is_none_or(|present| self.is_owner(kind, &present).unwrap_or(!was_owned)) {
             self.has_late_finds |= self.ids.insert(*id) && *version > 1;
         }
         // The pictures of an imported review have no order.
