@@ -76,7 +76,7 @@ async fn a_card_earns_no_free_shipping_at_another_address() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn only_refunded_goods_take_growth_back() {
-    for (line_id, quantity, points) in [(1, 5, 0), (2, 1, 50)] {
+    for (line_id, quantity, points) in [(1, 4, 10), (2, 1, 50)] {
         let shop = CardShop::open().await;
         let levels = json!({"levels": [{"code": "GOLD", "name": "Gold", "min_growth": 500}]});
         shop.set(Method::PATCH, "config/levels", levels).await;
