@@ -29,6 +29,7 @@ use agora_language::{Language, TextArea};
 use crate::{
     agents::{credits, decisions},
     automations::with_step,
+    card_shares::add_card_shares,
     cart_reminders, consumers,
     demands::{awaits_transfer, can_demand},
     gift_cards,
@@ -83,6 +84,7 @@ pub fn facts(
         }
         if customer.is_some() {
             facts.remarks = remarks(message, order, &numbering, language);
+            add_card_shares(view, message, order, language, &mut facts)?;
             consumers::add_terms(api, view, message, order, language, &mut facts)?;
         }
     }
@@ -176,7 +178,7 @@ pub fn facts(
         Scene::AgentReviewed => decisions::facts(message, to_portal(facts, language, "")),
         Scene::WithdrawalRequested => requested_withdrawal(view, message)?,
         Scene::AgentApplied => about::<Agent>(view, message)?.map(|agent| application(message, agent)),
-        Scene::GiftCardIssued => gift_cards::variables(api, view, message, language.id)?,
+        Scene::GiftCardIssued => gift_cards::variables(api, view, message, language)?,
         Scene::SignInCode => code_in(api, view, message)?.map(|code| Variables { code, ..facts }),
         Scene::PasswordReset
         | Scene::Invitation
@@ -353,11 +355,12 @@ fn carrier_name(carrier: &CarrierCode, language: &Language) -> Option<String> {
     carrier.known().map(|_| carrier.name(language.id == ShopLanguage::CHINESE).to_owned())
 }
 
-/// An order that was shipped as a whole may have no shipment.
+/// An order that was shipped as a whole may have no shipment. Sold gift cards come by e-mail.
 fn parcel(order: &Order, shipment: Option<Shipment>, language: &Language) -> MessageParcel {
+    let is_packed = |(at, _): &(usize, u32)| !order.is_gift_card(*at as u32 + 1);
     let Some(Shipment { lines, tracking, .. }) = shipment else {
         let details = order.shipping(order.steps.len()).cloned().unwrap_or_default();
-        let contents = order.lines.iter().map(|line| line.quantity).enumerate().collect();
+        let contents = order.lines.iter().map(|line| line.quantity).enumerate().filter(is_packed).collect();
         let code = details.carrier.parse::<CarrierCode>().ok();
         let carrier = code.as_ref().and_then(|code| carrier_name(code, language)).unwrap_or(details.carrier);
         let parsed = code.zip(details.tracking_no.parse::<TrackingNo>().ok());
@@ -369,7 +372,7 @@ fn parcel(order: &Order, shipment: Option<Shipment>, language: &Language) -> Mes
         carrier: carrier_name(&tracking.carrier, language).unwrap_or_else(|| tracking.carrier.as_str().to_owned()),
         tracking_url: tracking.tracking_no.as_ref().and_then(|number| tracking.carrier.tracking_url(number)),
         tracking_no: tracking.tracking_no.map(|number| number.as_str().to_owned()).unwrap_or_default(),
-        contents: contents.collect(),
+        contents: contents.filter(is_packed).collect(),
     }
 }
 

@@ -4,9 +4,15 @@ use agora_actors::ReadView;
 use agora_api_base::{
     kinds::Notification, response::problem::ApiResult, shared::gift_codes::revealed_code, state::ApiState,
 };
-use agora_domain::{document::DocumentId, id::PrefixedId, payments::GiftCard, shop::ShopLanguage, time::Timestamp};
+use agora_domain::{
+    document::DocumentId,
+    id::PrefixedId,
+    payments::{GiftCard, GiftCardSource},
+    time::Timestamp,
+};
+use agora_language::Language;
 
-use crate::templates::Variables;
+use crate::templates::{Variables, default_text};
 
 pub fn announcement(view: &ReadView, card: &GiftCard, draft: Notification) -> ApiResult<Option<Notification>> {
     let order = card.order_id.map_or(Ok(None), |id| view.order(id))?;
@@ -21,16 +27,20 @@ pub fn variables(
     api: &ApiState,
     view: &ReadView,
     message: &Notification,
-    language: ShopLanguage,
+    language: &Language,
 ) -> ApiResult<Option<Variables>> {
     let id = message.about_id.as_deref().and_then(|id| DocumentId::<GiftCard>::parse_prefixed(id).ok());
     let Some(stored) = id.map_or(Ok(None), |id| view.gift_card(id.uid()))? else { return Ok(None) };
+    let is_imported = stored.card.source == GiftCardSource::Imported;
+    let remark = is_imported.then(|| default_text(language, "words", "card_replaces").to_owned());
 
     Ok(revealed_code(api, &stored.card).map(|code| Variables {
-        link: Some(format!("/gift-card?lang={}#{code}", language.code())),
+        link: Some(format!("/gift-card?lang={}#{code}", language.id.code())),
         code,
         amount: Some(stored.balance),
         deadline_ms: stored.card.expires_at.map(Timestamp::ms),
+        names_last_day: true,
+        remarks: Vec::from_iter(remark),
         ..Variables::default()
     }))
 }

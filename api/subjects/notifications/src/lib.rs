@@ -6,6 +6,7 @@
 
 mod agents;
 mod automations;
+mod card_shares;
 mod cart_reminders;
 pub mod channels;
 mod consumers;

@@ -65,7 +65,13 @@ impl Letter {
     /// Only the first blocks come from the template `body`, so it cannot remove the others.
     pub fn new(scene: Scene, body: &str, wording: &Wording<'_>) -> Self {
         let (facts, link) = (wording.facts, wording.link());
-        let mut blocks = written_blocks(body, wording);
+        // Templates have no conditions, and a shop's own may have kept this sentence of the default.
+        let body =
+            if facts.is_refund_to_card { body.replace(wording.word("refund_days"), "") } else { body.to_owned() };
+        let mut blocks = written_blocks(&body, wording);
+        for (remark, amount) in &facts.money_remarks {
+            blocks.push(LetterBlock::Paragraph(one_line(&remark.replace("{{amount}}", &wording.money(*amount)))));
+        }
         blocks.extend(facts.remarks.iter().map(|remark| LetterBlock::Paragraph(one_line(remark))));
         if can_demand(scene) {
             blocks.extend(bank_panel(wording));

@@ -56,6 +56,7 @@ pub(super) fn sample(scene: Scene, language: ShopLanguage, shop: &SendingShop) -
         contents: order.lines.iter().map(|line| line.quantity).enumerate().collect(),
     });
     let is_transfer = matches!(scene, Scene::OrderBankDetails | Scene::OrderReminder);
+    let is_card = scene == Scene::GiftCardIssued;
     let own_page = if scene.is_about_agents() { "/agent" } else { "/account" };
     let decisions = [(Scene::WithdrawalReviewed, AgentDecision::Paid), (Scene::AgentReviewed, AgentDecision::Admitted)];
     Variables {
@@ -70,7 +71,10 @@ pub(super) fn sample(scene: Scene, language: ShopLanguage, shop: &SendingShop) -
         order: Some(order),
         has_invoice: false,
         remarks: Vec::new(),
-        deadline_ms: Some(PLACED_MS + 3 * DAY_MS),
+        money_remarks: Vec::new(),
+        is_refund_to_card: false,
+        deadline_ms: Some(if is_card { shop.zone.day_start(PLACED_MS, 365) } else { PLACED_MS + 3 * DAY_MS }),
+        names_last_day: is_card,
         own_method: None,
         bank_details: if is_transfer { "Example Bank\n0000 0000 0000 0000".to_owned() } else { String::new() },
         parcel,
@@ -82,7 +86,7 @@ pub(super) fn sample(scene: Scene, language: ShopLanguage, shop: &SendingShop) -
         available: Some(3),
         title: text(if scene == Scene::InvoiceIssued { "invoice" } else { "title" }),
         email: "buyer@example.com".to_owned(),
-        code: if scene == Scene::GiftCardIssued { "K7QM-4DTX-9HWA-B2VN" } else { "123456" }.to_owned(),
+        code: if is_card { "K7QM-4DTX-9HWA-B2VN" } else { "123456" }.to_owned(),
         role: None,
         legal_texts: Vec::new(),
         statement: scene.is_about_revocation().then(|| MessageStatement {

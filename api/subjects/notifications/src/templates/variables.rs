@@ -18,6 +18,10 @@ pub struct Variables {
     pub has_invoice: bool,
     /// Paragraphs that an e-mail has after those of its template.
     pub remarks: Vec<String>,
+    /// Paragraphs before the `remarks`, each with the value of its own `{{amount}}`.
+    pub money_remarks: Vec<(String, Money)>,
+    /// Whether gift cards have received a part of the refund. That money takes no days to arrive.
+    pub is_refund_to_card: bool,
     /// The amount that is due, paid, refunded, disputed, credited or withdrawn.
     pub amount: Option<Money>,
     /// The money that an agent can withdraw.
@@ -29,6 +33,8 @@ pub struct Variables {
     pub decision: Option<AgentDecision>,
     /// The time by which to pay, to return goods or to answer a dispute, in Unix milliseconds.
     pub deadline_ms: Option<i64>,
+    /// Whether a deadline at midnight is written as the day that it ends.
+    pub names_last_day: bool,
     /// The shop's bank details, if the amount is to be transferred.
     pub bank_details: String,
     /// The label of an own payment method, whose instructions are then in `bank_details`.

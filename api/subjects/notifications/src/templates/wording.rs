@@ -113,6 +113,14 @@ impl Wording<'_> {
         self.shop.zone.written(time_ms, &format!("{pattern} %Z"))
     }
 
+    fn deadline(&self, time_ms: i64) -> String {
+        let zone = &self.shop.zone;
+        if self.facts.names_last_day && time_ms == zone.day_start(time_ms, 0) {
+            return self.texts().local_day(&zone.written(time_ms - 1, "%Y-%m-%d"));
+        }
+        self.time(time_ms)
+    }
+
     /// Returns the main link. It never leaves the shop's addresses.
     pub fn link(&self) -> Option<String> {
         let path = self.facts.link.as_ref().filter(|path| path.starts_with('/'))?;
@@ -151,7 +159,7 @@ impl Wording<'_> {
             "payout" => facts.payout.map(|amount| self.money(amount)),
             "progress" => decision("progress"),
             "outcome" => decision("outcomes"),
-            "deadline" => facts.deadline_ms.map(|time_ms| self.time(time_ms)),
+            "deadline" => facts.deadline_ms.map(|time_ms| self.deadline(time_ms)),
             "carrier" => parcel.map(|parcel| parcel.carrier.clone()),
             "tracking_no" => parcel.map(|parcel| parcel.tracking_no.clone()),
             "case_no" => Some(facts.case_no.clone()),
