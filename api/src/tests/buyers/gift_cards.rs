@@ -1,5 +1,6 @@
 //! Promise: a gift card pays its balance once, only with its code, and is worth what was paid for it.
 
+mod mails;
 mod mixed_orders;
 
 use agora_api_base::response::{schema::merge, time::Time};
@@ -411,7 +412,9 @@ async fn exported_cards_move_once_with_their_balances_and_get_new_codes() {
     let with_code = format!("id,balance,currency,gift card code\n{},7.50,CNY,{code}\n", text(&card["id"]));
     assert_eq!(counts(&new.bench.import("", with_code).await), [0, 0, 1, 0]);
 
-    check_fields(&new.read("gift-cards").await["data"][0], kept);
+    let mut moved = kept;
+    moved["note"] = json!(format!("Former code: …{} · Late parcel", &code[15..]));
+    check_fields(&new.read("gift-cards").await["data"][0], moved);
     assert_eq!(new.bench.books().await["gift_cards"], -750);
     assert!(new.mail(1).await.contains("7.50"));
     new.bench.send(balance_check(&code)).await.problem(404, "NOT_FOUND");

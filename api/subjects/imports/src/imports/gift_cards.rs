@@ -14,6 +14,7 @@ use agora_domain::{
     payments::{GiftCard, GiftCardSource},
 };
 use agora_files::ImportedGiftCard;
+use agora_language::TextArea;
 
 use super::writer::{Done, StepPlan};
 
@@ -36,6 +37,7 @@ pub fn plan(api: &ApiState, view: &ReadView, row: &ImportedGiftCard) -> ApiResul
     card.note.clone_from(&row.note);
     if row.email.is_some() {
         card.email.clone_from(&row.email);
+        card.note = note_with_ending(api, row)?;
         card.import_hash = Some(hash);
         card = card.with_code(new_code(api)?);
     } else {
@@ -47,4 +49,17 @@ pub fn plan(api: &ApiState, view: &ReadView, row: &ImportedGiftCard) -> ApiResul
     let operation = DocumentOperation::Create(json_text(&card));
     let request = DocumentRequest { kind: GiftCard::KIND.number, id: None, if_version: None, operation };
     Ok(StepPlan::Write(Box::new(Command::Document(request)), Done::Created))
+}
+
+/// The holder of a card with a new code may still name the old one. Its ending comes first, so that it is never cut off.
+fn note_with_ending(api: &ApiState, row: &ImportedGiftCard) -> ApiResult<String> {
+    if row.last_characters.trim_matches('X').is_empty() {
+        return Ok(row.note.clone());
+    }
+
+    let languages = api.languages();
+    let language = languages.get(api.shop.rules()?.languages.own);
+    let former = language.named(TextArea::Messages, "words", "former_code").replace("{{ending}}", &row.last_characters);
+    let note = if row.note.is_empty() { former } else { format!("{former} · {}", row.note) };
+    Ok(note.chars().take(GiftCard::NOTE_CHARS_MAX).collect())
 }
