@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
 import { PHONE, assertAccessible, dialog, open, page, signIn, visit } from './browser.mjs';
-import { add, beginToBuy, fill, newEmail, orderPath, press, product, see, unique } from './buyer.mjs';
+import { add, beginToBuy, checkOut, fill, newEmail, orderPath, press, product, see, unique } from './buyer.mjs';
 import { api, cny, home, signInApi } from './shop.mjs';
 
 before(signInApi);
@@ -100,4 +100,27 @@ test('a card pays the deposit of a presale in the checkout, and a transfer can p
   await page.getByLabel('Bank transfer').check();
   await press('Confirm order');
   await see('Transfer ¥62.00');
+});
+
+test('the coupon field of the checkout takes a card, and that of the cart says where to enter it', async () => {
+  const first = await api('POST', '/gift-cards', { amount: cny(1_000) });
+  const second = await api('POST', '/gift-cards', { amount: cny(1_000) });
+  const advice = 'enter it at the checkout under “Use a gift card”';
+  /** @param {string} code */
+  const apply = code => fill('Coupon code', code).then(() => press('Apply'));
+  await visit({}, '');
+  await add(await product());
+  await page.goto(`${home}/cart`);
+  await apply(first.code);
+  await see(advice);
+
+  await checkOut();
+  await apply(first.code.toLowerCase());
+  await see(`···· ${first.code.slice(-4)}`);
+
+  await apply('mistyped');
+  await see(advice);
+  await page.getByText('Use a gift card', { exact: true }).click();
+  await redeem(second.code);
+  assert.equal(await page.getByText('We don’t know this code').count(), 0);
 });

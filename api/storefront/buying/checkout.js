@@ -376,7 +376,7 @@ function Checkout({
       </form>
       <aside aria-label=${t('Order summary')} aria-busy=${pricing.isBusy}>
         ${quote && html`<${Items} bill=${announced(quote)} faultOf=${lineFault} />`}
-        <${Summary} />
+        <${Summary} cards=${cards} />
         ${cards.view}
         ${obstacle ? html`
           <${Notice} tone="bad" text=${obstacleText(obstacle, cart.value.lines)}>

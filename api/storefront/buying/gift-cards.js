@@ -5,7 +5,7 @@ import { deadline, money } from '../../console/lib/format.js';
 import { t } from '../../console/lib/i18n.js';
 import { isUnpaid } from '../../console/lib/orders.js';
 import { html, useEffect, useState } from '../../console/lib/ui.js';
-import { Problem, calculate, get, send, sleep } from './api.js';
+import { Problem, calculate, get, ignore, send, sleep } from './api.js';
 import { CopyButton } from './copy-button.js';
 import { guestOrders, memory } from './memory.js';
 import { Failure, Notice, link, useAction } from './page.js';
@@ -17,6 +17,9 @@ import { isLikeTransfer } from './scenes.js';
 
 /** Pauses before the reads of a new card, which gets its code a moment after the payment. */
 const CODE_WAITS_MS = [0, 300, 1_000, 3_000, 10_000];
+
+/** The form of the codes that the shop draws. Imported cards may have others. */
+const CODE_FORM = /^([A-Z\d]{4}[\s-]?){4}$/;
 
 /** @param {string} typed @returns {Promise<Card>} */
 export async function checkCard(typed) {
@@ -95,6 +98,9 @@ export function useGiftCards({ quote, payable_by_gift_cards: payable, deposit_re
     setEntered([...entered.filter(one => plainCode(one) !== plainCode(card)), card]);
   }
 
+  /** Returns whether a code from the coupon field is a card. Other forms are not tried, as each miss counts as a guess. @param {string} code */
+  const accept = async code => payable?.amount > 0 && CODE_FORM.test(code) && add(code).then(() => true, ignore(404));
+
   /** Never rejects: the order exists, and its page shows what is left to pay. @param {string} no @param {string} method */
   async function pay(no, method) {
     if (!covered) return;
@@ -139,7 +145,7 @@ export function useGiftCards({ quote, payable_by_gift_cards: payable, deposit_re
   `;
   /** These methods would hold or demand the whole total at once. @param {string} [method] */
   const provider = method => (covered && (!method || method === 'balance' || paysLater(method)) ? 'gift_card' : method);
-  return { view, rest, isFree, provider, pay };
+  return { view, rest, isFree, provider, pay, accept, count: entered.length };
 }
 
 /** @param {{ order: any, token?: string, onChange: () => Promise<unknown> }} props */

@@ -32,7 +32,8 @@ export const isObstacle = ({ code, reason }) =>
 /** Whether a promotion or a coupon does not apply for this reason. @param {string} reason @returns {boolean} */
 export const isRejected = reason => cart.value.quote?.rejected.some((/** @type {any} */ one) => one.reason === reason) ?? false;
 
-export function Summary() {
+/** @param {{ cards?: { accept: (code: string) => Promise<unknown>, count: number } }} props Only the checkout takes gift cards. */
+export function Summary({ cards }) {
   const { quote, needs_shipping } = cart.value;
   if (!quote) return null;
   const { destination: to } = cart.value;
@@ -58,7 +59,7 @@ export function Summary() {
           <a href=${link('/account', { next: 'checkout' })}>${t('Sign in')}</a>
         </p>
       `}
-      <${Coupons} />
+      <${Coupons} key=${cards?.count} acceptCard=${cards?.accept} />
     </div>
   `;
 }
@@ -85,7 +86,8 @@ export function Nudge({ quote }) {
   `;
 }
 
-function Coupons() {
+/** @param {{ acceptCard?: (code: string) => Promise<unknown> }} props */
+function Coupons({ acceptCard }) {
   const [text, setText] = useState('');
   const [refusal, setRefusal] = useState('');
   const { isBusy, problem, on } = useAction();
@@ -99,6 +101,8 @@ function Coupons() {
       .toUpperCase();
     setRefusal('');
     if (!code) return;
+    if (await acceptCard?.(code)) return setText('');
+
     const others = without(code);
     await changeCart({ coupon_codes: [...others, code] });
     // After a password reset, the cart has a mask in place of the code.
@@ -106,7 +110,11 @@ function Coupons() {
     const rejection = couponRejection(shown);
     if (!rejection || WITHIN_REACH.includes(rejection.reason)) return setText('');
     await remove(shown);
-    setRefusal(couponReason(rejection, cart.value.quote));
+
+    const reason = couponReason(rejection, cart.value.quote);
+    const mayBeCard = rejection.reason === 'UNKNOWN' && cart.value.payable_by_gift_cards?.amount > 0;
+    const advice = t('If it is a gift card, enter it at the checkout under “{label}”.', { label: t('Use a gift card') });
+    setRefusal(mayBeCard ? `${reason} ${advice}` : reason);
   };
   return html`
     <form class="coupon" onSubmit=${on(apply)}>
