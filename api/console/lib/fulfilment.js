@@ -155,3 +155,14 @@ export function caseRequest(returnable, { kind, units, replacements, amount }) {
 /** @param {{ min: number, max: number }} days */
 export const deliveryTime = ({ min, max }) =>
   min === max ? t('{n} working day|{n} working days', { n: max }) : t('{min}–{max} working days', { min, max });
+
+/**
+ * Whether a payout certainly goes to a new gift card. What a card has paid returns to that card, so no card's receipt may fit it.
+ * @param {import('../types').Payout} payout @param {import('../types').Refund} refund @param {import('../types').Order} order
+ */
+export const isToNewCard = (payout, refund, order) =>
+  refund.to === 'GIFT_CARD' &&
+  !order.receipts?.some(
+    one =>
+      one.provider === 'gift_card' && (one.payment_id ?? null) === payout.payment_id && one.amount.amount >= payout.amount.amount,
+  );

@@ -124,3 +124,34 @@ test('the coupon field of the checkout takes a card, and that of the cart says w
   await redeem(second.code);
   assert.equal(await page.getByText('We don’t know this code').count(), 0);
 });
+
+test('a refund names the part that goes to a new card, and offers a guest no wallet', async () => {
+  const { code } = await api('POST', '/gift-cards', { amount: cny(1_500) });
+  await beginToBuy(await product());
+  await page.getByText('Use a gift card').click();
+  await redeem(code);
+  await page.getByLabel('Bank transfer').check();
+  await press(/^Place order/);
+  await see(/Transfer ¥/);
+  const bookmark = page.url();
+  const path = orderPath();
+  const { order_no, amount_due } = await api('GET', path);
+  await api('POST', `${path}/confirm-payment`, { provider: 'bank_transfer' });
+  const rest = `¥${(amount_due.amount / 100).toFixed(2)}`;
+
+  await visit();
+  await signIn();
+  await open(path);
+  await page.getByRole('button', { name: 'Refund', exact: true }).click();
+  await press('Select all');
+  await dialog().getByLabel('Refund to').selectOption('GIFT_CARD');
+  await dialog()
+    .getByText(new RegExp(`A new gift card\\s*${rest}\\s*Gift card\\s*¥15.00`))
+    .waitFor();
+  await dialog().locator('option[value=WALLET]').waitFor({ state: 'detached' });
+
+  await api('POST', '/refunds', { order_no, all: true, to: 'GIFT_CARD' });
+  await visit({}, '');
+  await page.goto(bookmark);
+  await see(`A new gift card (${rest}) · Gift card (¥15.00)`);
+});

@@ -2,6 +2,7 @@
 
 import { Badge } from '../../console/components/basic.js';
 import { money, time } from '../../console/lib/format.js';
+import { isToNewCard } from '../../console/lib/fulfilment.js';
 import { t } from '../../console/lib/i18n.js';
 import { lineOf } from '../../console/lib/orders.js';
 import { html } from '../../console/lib/ui.js';
@@ -17,6 +18,15 @@ function subject({ cause, lines, reason, amount, payouts }, order) {
   const debt = { ...amount, amount: payouts.reduce((sum, one) => sum + (one.debt_minor ?? 0), 0) };
   const kept = debt.amount > 0 && t('We kept {amount} of this for commission that you owed.', { amount: money(debt) });
   return [...items, reason, kept].filter(Boolean).join(' · ');
+}
+
+/** Returns the amount and where it goes, with each part if there are several. @param {Refund} refund @param {any} order */
+function destinations(refund, order) {
+  const parts = refund.payouts.map(payout => {
+    const name = isToNewCard(payout, refund, order) ? t('A new gift card') : paymentMethod(payout.provider, order).title;
+    return refund.payouts.length > 1 ? `${name} (${money(payout.amount)})` : name;
+  });
+  return [money(refund.amount), ...parts].join(' · ');
 }
 
 /** @param {{ order: Omit<import('../../console/types').Order, 'refunds'> & { refunds: Refund[] } }} props */
@@ -36,11 +46,7 @@ export const Refunds = ({ of, order }) =>
         ${of.map(refund => html`
           <li key=${refund.id}>
             <span class="two-lines">
-              <b>
-                ${[money(refund.amount), ...new Set(refund.payouts.map(one => paymentMethod(one.provider, order).title))].join(
-                  ' · ',
-                )}
-              </b>
+              <b>${destinations(refund, order)}</b>
               <small class="dim">${subject(refund, order)}</small>
             </span>
             <span class="line">

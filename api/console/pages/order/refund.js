@@ -3,7 +3,7 @@
 
 import { isTemporary, send, useResource } from '../../lib/api.js';
 import { money } from '../../lib/format.js';
-import { chosenLines, unitsOf } from '../../lib/fulfilment.js';
+import { chosenLines, isToNewCard, unitsOf } from '../../lib/fulfilment.js';
 import { comma, t } from '../../lib/i18n.js';
 import { hasOpenCase, lineOf } from '../../lib/orders.js';
 import { isManual } from '../../lib/payments.js';
@@ -60,6 +60,7 @@ export function RefundDialog({ order, onClose }) {
     problem,
   );
   const { values, field } = draft;
+  const isGuest = useResource(may('customers:read') && `/customers/${order.user_id}`).data?.registration === 'GUEST';
   const scope = scopeOf(values);
   const body = scope && { order_no, ...scope, to: values.to };
   // After an unknown outcome the request has to stay the same, so that it keeps its idempotency key.
@@ -91,7 +92,7 @@ export function RefundDialog({ order, onClose }) {
                 ...${field('to', t('Refund to'))}
                 options=${[
                   ['ORIGINAL', t('The original payment')],
-                  ['WALLET', t('The customer’s wallet')],
+                  ...(isGuest ? [] : [['WALLET', t('The customer’s wallet')]]),
                   ['GIFT_CARD', t('A new gift card')],
                 ]}
               />
@@ -192,10 +193,12 @@ function Outcome({ of: refund, order }) {
       ? t('Nothing is paid until a second person approves this refund.')
       : t('A refund cannot be undone.'),
   ];
+  const destinationOf = (/** @type {Refund['payouts'][number]} */ payout) =>
+    isToNewCard(payout, refund, order) ? t('A new gift card') : methodName(payout.provider);
   return html`
     <${RefundFigures} of=${refund} />
     <hr />
-    <${Pairs} end of=${refund.payouts.map(one => [methodName(one.provider), money(one.amount)])} />
+    <${Pairs} end of=${refund.payouts.map(one => [destinationOf(one), money(one.amount)])} />
     <p class="small dim">${notes.filter(Boolean).join(' ')}</p>
     ${refund.amount.amount > refund.shipping.amount.amount && html`<${Commissions} order=${order} />`}
   `;
