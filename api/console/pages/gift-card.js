@@ -122,7 +122,9 @@ export default function GiftCardPage({ id }) {
               card.email && [t('E-mail'), card.email],
               [
                 t('Expires'),
-                card.expires_at ? time(card.expires_at, { dateStyle: 'medium', timeStyle: 'short' }) : t('No expiry'),
+                card.expires_at
+                  ? time(Date.parse(card.expires_at) - 1, { dateStyle: 'medium', timeStyle: 'short' })
+                  : t('No expiry'),
               ],
               card.note && [t('Internal note'), card.note],
             ]}

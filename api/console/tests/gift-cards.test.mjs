@@ -155,3 +155,12 @@ test('a refund names the part that goes to a new card, and offers a guest no wal
   await page.goto(bookmark);
   await see(`A new gift card (${rest}) · Gift card (¥15.00)`);
 });
+
+test('a card shows the name of the shop, and its last day', async () => {
+  const { name } = await api('GET', '/settings');
+  const { code } = await api('POST', '/gift-cards', { amount: cny(1_000), expires_at: '2099-01-01T23:00:00Z' });
+  await visit({ timezoneId: 'Europe/Berlin' }, '');
+  await page.goto(`${home}/gift-card#${code}`);
+  await see(`${name} · Gift card`);
+  await see(/Valid until (1 Jan|Jan 1,) 2099.*23:59/);
+});

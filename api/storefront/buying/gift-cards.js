@@ -1,7 +1,7 @@
 // Gift cards in the checkout and on the page of an order. A card pays after its order is placed, like any method.
 
 import { Icon } from '../../console/components/basic.js';
-import { deadline, money } from '../../console/lib/format.js';
+import { money, time } from '../../console/lib/format.js';
 import { t } from '../../console/lib/i18n.js';
 import { isUnpaid } from '../../console/lib/orders.js';
 import { html, useEffect, useState } from '../../console/lib/ui.js';
@@ -162,20 +162,26 @@ export function PayByCard({ order, token, onChange }) {
   `;
 }
 
+const shopName = () => document.querySelector('meta[property="og:site_name"]')?.getAttribute('content');
+
+/** @param {string} end the first instant at which a card pays nothing */
+const lastMinute = end => time(Date.parse(end) - 1, { dateStyle: 'medium', timeStyle: 'short' });
+
 /** @param {{ card: Card, children?: any }} props */
 export const CardFace = ({ card, children }) => html`
   <section class="gift-card" aria-label=${`${t('Gift card')} ${card.last_characters}`}>
     <p class="line">
       <${Icon} name="gift" />
-      ${location.host}
+      ${[shopName(), t('Gift card')].filter(Boolean).join(' · ')}
     </p>
     <b>${money(card.balance)}</b>
     <code>${card.code ?? `···· ${card.last_characters}`}</code>
     ${card.obstacle ? html`
       <p class="strong">${cardObstacle(card.obstacle)}</p>
     ` : (
-      card.expires_at && html`<p class="small">${t('Valid until {time}', { time: deadline(card.expires_at) })}</p>`
+      card.expires_at && html`<p class="small">${t('Valid until {time}', { time: lastMinute(card.expires_at) })}</p>`
     )}
+    <p class="small">${location.host}</p>
     ${card.code && !card.obstacle && html`
       <div class="btn-row">
         <${CopyButton} text=${card.code} label=${t('Copy the code')} />
