@@ -195,6 +195,27 @@ test('the preview of an import explains its numbers in German', async () => {
   await page.locator('option', { hasText: /^Komma, wie in 9,90 \(.* → / }).waitFor({ state: 'attached' });
 });
 
+test('everyday German words find their settings', async () => {
+  await visit();
+  await signIn();
+  await page.evaluate(async () => (await import('/console/lib/i18n.js')).setLang('de'));
+  await open('/settings/all');
+
+  const words = {
+    '/settings/tax': ['Mehrwertsteuer', 'Umsatzsteuer', 'MwSt', 'Kleinunternehmer', 'OSS'],
+    '/settings/payments': ['Vorkasse', 'Überweisung'],
+    '/settings/carriers': ['DHL'],
+    '/shop/opening': ['Urlaub'],
+  };
+  for (const [path, all] of Object.entries(words)) {
+    for (const word of all) {
+      await page.getByRole('searchbox').fill(word);
+      await page.waitForURL(url => url.hash.endsWith(`q=${encodeURIComponent(word)}`));
+      await page.locator(`.settings-index a[href$="${path}"]`).waitFor();
+    }
+  }
+});
+
 test('a small phone shows all the prescribed words of the order button', async context => {
   const { further_languages = null } = await api('GET', '/settings');
   context.after(() => api('PATCH', '/settings', { further_languages }, { 'if-match': '*' }));
