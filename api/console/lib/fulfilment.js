@@ -166,3 +166,12 @@ export const isToNewCard = (payout, refund, order) =>
     one =>
       one.provider === 'gift_card' && (one.payment_id ?? null) === payout.payment_id && one.amount.amount >= payout.amount.amount,
   );
+
+/**
+ * Returns the lines without gift cards, which nobody packs, unless there are no others. Only an order with a tax policy marks its cards.
+ * @param {import('../types').Order} order @param {LineUnits[]} lines
+ */
+export function linesToPack(order, lines) {
+  const goods = lines.filter(line => lineOf(order, line.line_id)?.tax_basis?.reason !== 'GIFT_CARD');
+  return goods.length ? goods : lines;
+}

@@ -2,7 +2,7 @@
 
 import { statusBadge } from '../../console/components/basic.js';
 import { Timeline } from '../../console/components/timeline.js';
-import { carrierOf, contentsOf, journeyOf, trackingStatuses } from '../../console/lib/fulfilment.js';
+import { carrierOf, contentsOf, journeyOf, linesToPack, trackingStatuses } from '../../console/lib/fulfilment.js';
 import { t } from '../../console/lib/i18n.js';
 import { html } from '../../console/lib/ui.js';
 
@@ -35,7 +35,7 @@ export const Parcels = ({ of, order }) =>
             ${carrierOf(parcel)} <${TrackingNo} carrier=${parcel.carrier} number=${parcel.tracking_no} />
           </p>
         </header>
-        <p class="dim">${contentsOf(order, parcel.lines)}</p>
+        <p class="dim">${contentsOf(order, linesToPack(order, parcel.lines))}</p>
         <${Timeline} of=${[latest]} />
         ${earlier.length > 0 && html`
           <details>

@@ -2,7 +2,7 @@
 // reserved at one location.
 
 import { get, send } from '../../lib/api.js';
-import { chosenLines, unitsOf } from '../../lib/fulfilment.js';
+import { chosenLines, linesToPack, unitsOf } from '../../lib/fulfilment.js';
 import { t } from '../../lib/i18n.js';
 import { lineOf } from '../../lib/orders.js';
 import { href } from '../../lib/router.js';
@@ -75,6 +75,10 @@ function ParcelForm({ order, parcels, added, carrier, onClose, onDone }) {
   const left = chosenLines(unitsByLine(parcels));
   const lines = chosenLines(values.units);
   const later = unitsOf(left) - unitsOf(lines);
+  const goods = linesToPack(order, left);
+  // A gift card that the proposal includes stays in the request, unseen.
+  const shown = left.filter(line => goods.includes(line) || reservedAt(values.location_id)[line.line_id] !== line.quantity);
+  const packed = lines.filter(line => shown.some(one => one.line_id === line.line_id));
   const packedToo = (added ?? []).filter(one => one.location_id === values.location_id);
   const isMoved = lines.some(line => line.quantity > (reservedAt(values.location_id)[line.line_id] ?? 0));
   const body = {
@@ -98,10 +102,10 @@ function ParcelForm({ order, parcels, added, carrier, onClose, onDone }) {
       note=${
         later
           ? t('{n} unit stays for a later parcel.|{n} units stay for a later parcel.', { n: later })
-          : unitsOf(left) > 1 && t('Reduce the quantities to ship in several parcels.')
+          : unitsOf(shown) > 1 && t('Reduce the quantities to ship in several parcels.')
       }
-      verb=${t('Ship {n} unit|Ship {n} units', { n: unitsOf([...lines, ...packedToo]) })}
-      ready=${lines.length > 0 && !!values.carrier}
+      verb=${t('Ship {n} unit|Ship {n} units', { n: unitsOf([...packed, ...packedToo]) })}
+      ready=${packed.length > 0 && !!values.carrier}
       ...${{ busy, problem, onClose }}
       onRun=${() => run(() => checkAddresses([order]).then(write), t('Shipped'))}>
       <${AdditionNotices} order=${order} />
@@ -113,7 +117,7 @@ function ParcelForm({ order, parcels, added, carrier, onClose, onDone }) {
 
         help=${isMoved && t('Some units are not reserved here. They will be taken from this location’s available stock.')}
       />
-      ${left.map(({ line_id: id, quantity }) => html`
+      ${shown.map(({ line_id: id, quantity }) => html`
         <${ItemLine} key=${id} of=${lineOf(order, id)} note=${`${lineOf(order, id)?.sku_code} · ${t('{n} to ship', { n: quantity })}`}>
           <${Stepper} eager ...${field(`units/${id}`, lineOf(order, id)?.name ?? '')} value=${values.units[id] ?? 0} max=${quantity} />
         <//>
