@@ -13,14 +13,18 @@ import { useForm } from './form.js';
 import { Failure, Loaded, Notice, link, useAction } from './page.js';
 import { NewPassword, SignIn } from './sign-in.js';
 
-/** @param {{ title: string, isDone?: boolean, children: any }} props */
-const Frame = ({ title, isDone, children }) => html`
+/** @param {{ title: string, isDone?: boolean, leadsToShop?: boolean, children: any }} props */
+const Frame = ({ title, isDone, leadsToShop, children }) => html`
   <div class="sections narrow entrance">
     <div class="stack">
       <h1 class="big">${title}</h1>
       ${children}
-      <a class="btn" data-kind=${isDone ? 'main' : 'quiet'} data-size=${isDone ? 'l' : undefined} href="#orders">
-        ${customer.value ? t('Your account') : t('Sign in')}
+      <a
+        class="btn"
+        data-kind=${isDone ? 'main' : 'quiet'}
+        data-size=${isDone ? 'l' : undefined}
+        href=${leadsToShop ? link('/') : '#orders'}>
+        ${leadsToShop ? t('Continue shopping') : customer.value ? t('Your account') : t('Sign in')}
       </a>
     </div>
   </div>
@@ -177,7 +181,7 @@ function OneButton({ title, path, token, note, label, done, expired }) {
   const { isBusy, problem, on } = useAction();
   const act = () => calculate(path, { token }).then(() => setDone(true));
   return html`
-    <${Frame} title=${title}>
+    <${Frame} title=${title} leadsToShop>
       ${isDone ? html`
         <${Notice} tone="good" text=${done} />
       ` : problem?.status === 410 ? html`
