@@ -208,7 +208,10 @@ const WITH_EFFECT = [
 const sentences = (first, second) => [first, second].join(first.endsWith('。') ? '' : ' ').trim();
 
 /** @param {Issue} issue */
-const effect = issue => ([...OF_MANY_ROWS, ...WITH_EFFECT].includes(issue.code) ? '' : effects()[issue.effect]);
+function effect(issue) {
+  if (issue.code === 'MISSING_SKU' && issue.effect === 'CHANGED') return t('A code is made for it.');
+  return [...OF_MANY_ROWS, ...WITH_EFFECT].includes(issue.code) ? '' : effects()[issue.effect];
+}
 
 /**
  * Returns a row as a spreadsheet shows it, and its sheet or file if there are several. The API counts rows on

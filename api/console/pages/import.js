@@ -275,8 +275,8 @@ function Progress({ id }) {
           `}
           ${!open && mayImport(one.kind) && html`<${UndoButton} path=${`/imports/${id}`} job=${one} />`}
           ${!open && html`
-            <a class="btn" href=${href(records?.path ?? (one.kind === 'PRODUCTS' ? '/products' : '/stock'))}>
-              ${records?.show ?? (one.kind === 'PRODUCTS' ? t('Show products') : t('Show stock'))}
+            <a class="btn" href=${href(records?.path ?? (isOfStock(one) ? '/stock' : '/products'))}>
+              ${records?.show ?? (isOfStock(one) ? t('Show stock') : t('Show products'))}
             </a>
           `}
         `
@@ -608,10 +608,17 @@ const answerText = ({ value, label }) =>
     point: t('Point, as in 9.90'),
   })[value] ?? label;
 
+/** A table of changes may have changed only prices. @param {import('../types').Import} job */
+const isOfStock = ({ kind, results }) => kind === 'STOCK' && (results.stock.changed > 0 || !results.prices.changed);
+
+/** Formats the amount at the end of a text, which the API writes with all its decimals. @param {string} text */
+const withMoney = text =>
+  text.replace(/(-?[\d.]+) ([A-Z]{3})$/, (_, amount, currency) => money({ amount: Number(amount.replace('.', '')), currency }));
+
 /** Returns a preview such as "12.500 is 12.50 EUR" without its English words. @param {string} id @param {string} [preview] */
 const example = (id, preview = '') =>
   ['currency', 'decimal', 'unit'].includes(id)
-    ? preview.replace(/ is not .*/, ' → ?').replace(/ is (rounded to )?/, ' → ')
+    ? withMoney(preview.replace(/ is not .*/, ' → ?').replace(/ is (rounded to )?/, ' → '))
     : preview;
 
 /** The question in the language of the console. @param {import('../types').ImportQuestion} question */
