@@ -3,6 +3,7 @@
 import { get, refresh, send, useList, useResource } from '../lib/api.js';
 import { fromShopTime } from '../lib/format.js';
 import { comma, t } from '../lib/i18n.js';
+import { isInUse } from '../lib/places.js';
 import { may, session } from '../lib/session.js';
 import { html, useState } from '../lib/ui.js';
 import { Badge, Icon, Time } from '../components/basic.js';
@@ -22,15 +23,26 @@ import { ResetCustomers } from './staff/reset-customers.js';
 /** @typedef {import('../types').ApiKey} ApiKey */
 /** @typedef {import('../types').ChangedStaff} ChangedStaff */
 
+/** @param {string[]} subjects */
+const listOf = (...subjects) => subjects.join(comma());
+
 const roles = () =>
   /** @type {Record<string, [name: string, can: string]>} */ ({
     OWNER: [t('Owner'), t('Everything in the shop, and who may use it.')],
-    MANAGER: [t('Manager'), t('Orders, shipping, customers and agents.')],
+    MANAGER: [
+      t('Manager'),
+      isInUse('AGENTS') ? t('Orders, shipping, customers and agents.') : listOf(t('Orders'), t('Shipping'), t('Customers')),
+    ],
     CATALOG: [t('Catalogue'), t('Products, categories and prices.')],
     WAREHOUSE: [t('Warehouse'), t('Stock and shipping.')],
     MARKETING: [t('Marketing'), t('Promotions, coupons and flash sales.')],
     SUPPORT: [t('Support'), t('Sees orders and customers.')],
-    FINANCE: [t('Finance'), t('Sees orders, changes wallets, approves withdrawals.')],
+    FINANCE: [
+      t('Finance'),
+      isInUse('AGENTS')
+        ? t('Sees orders, changes wallets, approves withdrawals.')
+        : listOf(t('Payments'), t('Refunds'), t('Wallet')),
+    ],
     AUDITOR: [t('Auditor'), t('Sees everything except customers, changes nothing.')],
     ANALYST: [t('Analyst'), t('Sees reports, products and stock, but neither orders nor customers.')],
     CLUSTER_ADMIN: [t('Cluster administrator'), t('Manages the nodes, without access to the shop.')],
@@ -353,6 +365,7 @@ function NewKey({ onSecret, onClose }) {
   const scope = chosen.includes('reports:read') ? limit : null;
   const isAllowed = (/** @type {string} */ permission) => !scope || SCOPED_PERMISSIONS.includes(permission);
   const permissions = chosen.filter(isAllowed);
+  const offered = session.value?.permissions.filter(one => isInUse('AGENTS') || !/^(agents|withdrawals):/.test(one));
   const { busy, problem, run } = useWrite(onClose);
   const save = () =>
     run(async () => {
@@ -381,7 +394,7 @@ function NewKey({ onSecret, onClose }) {
       <fieldset class="bare">
         <legend class="small strong">${t('Permissions')}</legend>
         <div class="permissions">
-          ${session.value?.permissions.map(one => html`
+          ${offered?.map(one => html`
             <${Check}
               key=${one}
               label=${permissionName(one)}

@@ -46,7 +46,7 @@ async function runShop(running, dir = newFolder(), setting = '') {
     if (!line.includes('?owner=')) continue;
     if (!setting) return new URL(line.trim());
 
-    execFileSync(process.env.AGORA_NODE, ['config', 'set', setting, '--config', join(dir, 'shop.toml')]);
+    execFileSync(process.env.AGORA_NODE, ['config', 'set', ...setting.split(' '), '--config', join(dir, 'shop.toml')]);
     node.kill();
     await ended;
     return runShop(running, dir);
@@ -239,12 +239,71 @@ async function startMail(running, lines, accepts) {
   return server.address().port;
 }
 
+/** Includes the text of folded parts. */
+const assertNoAgents = async part => assert.doesNotMatch(await part.textContent(), /agent|commission|withdrawal/i);
+
+async function closeDialog() {
+  await dialog().getByRole('button', { name: 'Cancel' }).click();
+  await dialog().waitFor({ state: 'detached' });
+}
+
+async function assertStaffWithoutAgents() {
+  await open('/staff');
+  await page.getByRole('button', { name: 'Add', exact: true }).click();
+  for (const [role, help] of [
+    ['MANAGER', 'Orders, Shipping, Customers'],
+    ['FINANCE', 'Payments, Refunds, Wallet'],
+  ]) {
+    await dialog().getByLabel('Role').selectOption(role);
+    await dialog().getByText(help).waitFor();
+  }
+  await closeDialog();
+
+  await page.getByRole('button', { name: 'New key' }).click();
+  await dialog().getByLabel('Orders: see').waitFor();
+  await assertNoAgents(dialog());
+  await closeDialog();
+}
+
+async function assertWebhooksWithoutAgents(origin) {
+  const group = name => dialog().locator('summary', { hasText: name });
+  await open('/webhooks');
+  await page.getByRole('button', { name: 'New webhook' }).first().click();
+  await group('Orders').waitFor();
+  assert.doesNotMatch(await dialog().textContent(), /agent|commission/i);
+  await closeDialog();
+
+  const types = ['agent.withdrawal.paid'];
+  const api = await page.evaluateHandle(() => import('/console/lib/api.js'));
+  const { id } = await api.evaluate(({ send }, body) => send('POST', '/webhooks', body), { url: `${origin}/hook`, types });
+  await open(`/webhooks/${id}`);
+  await page.getByRole('button', { name: 'More actions' }).click();
+  await page.getByRole('button', { name: 'Edit', exact: true }).click();
+  await group('Agents').waitFor();
+  await dialog().getByLabel('Name', { exact: true }).fill('ERP');
+  await dialog().getByRole('button', { name: 'Save' }).click();
+  await dialog().waitFor({ state: 'detached' });
+  assert.deepEqual(await api.evaluate(async ({ get }, path) => (await get(path)).body.types, `/webhooks/${id}`), types);
+}
+
+async function assertBooksWithoutAgents() {
+  await open('/ledger');
+  await see('Trial balance');
+  await assertNoAgents(page.locator('main'));
+
+  await open('/books');
+  await assertNoAgents(page.locator('main'));
+  await page.getByRole('button', { name: 'Check the books' }).click();
+  await see('What was compared');
+  await assertNoAgents(page.locator('main'));
+}
+
 test(`a German shop fulfils its duties and is paid after at most ${COMPLETE_INPUTS_MAX} inputs`, options, async running => {
   const shop = SHOPS['a German'];
   const press = name => page.getByRole('button', { name, exact: true }).click();
   const read = path => page.evaluate(async to => (await (await import('/console/lib/api.js')).get(to)).body, path);
   const inputs = ['the command', 'its link'];
-  const link = await runShop(running, newFolder(), 'notifications.private_networks=allow');
+  const link = await runShop(running, newFolder(), 'notifications.private_networks=allow webhooks.private_networks=allow');
   await visit({ ...shop.place, locale: 'en-GB', bypassCSP: true }, '', link.origin);
   await recordInputs(inputs);
 
@@ -334,6 +393,14 @@ test(`a German shop fulfils its duties and is paid after at most ${COMPLETE_INPU
   await open('/notifications/templates');
   await page.locator('.scene-row').first().waitFor();
   assert.doesNotMatch(String(await page.locator('.scene-row').allTextContents()), /agent/i);
+  await assertStaffWithoutAgents();
+  await assertWebhooksWithoutAgents(link.origin);
+  await assertBooksWithoutAgents();
+
+  await open('/shop/legal');
+  const optionalText = page.locator('.legal-texts .card-part', { hasText: 'Shipping and payment' });
+  await optionalText.getByText('Optional').waitFor();
+  assert.doesNotMatch(await optionalText.innerText(), /Not written/);
 
   await open('/settings/all');
   assert.doesNotMatch(await page.locator('main').innerText(), /WeChat|Alipay|Baidu|fapiao/);
@@ -343,6 +410,9 @@ test(`a German shop fulfils its duties and is paid after at most ${COMPLETE_INPU
   await said('Saved');
   await open('/');
   await page.locator('.side-link', { hasText: 'Agents' }).waitFor();
+  await open('/staff');
+  await press('New key');
+  await dialog().getByLabel('Withdrawals: approve').waitFor();
 });
 
 test('a shop in Taiwan saves the proposed contact, unfolds a rejected limit, and has NT$ in its cart', options, async running => {
@@ -391,6 +461,7 @@ test(
     await becomeOwner(link);
     await page.getByRole('link', { name: 'Look around first' }).click();
     await page.getByText('Get ready to sell').waitFor();
+    await assertNoAgents(page.locator('.protections'));
     await press('Set up shop');
     await page.getByLabel('Name of the shop').fill('Casa del Té');
     assert.equal(await page.getByLabel('Currency').inputValue(), 'PEN');

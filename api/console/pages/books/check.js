@@ -3,6 +3,7 @@
 import { useRefreshEvery, useResource } from '../../lib/api.js';
 import { money, number, time } from '../../lib/format.js';
 import { t } from '../../lib/i18n.js';
+import { isInUse } from '../../lib/places.js';
 import { href } from '../../lib/router.js';
 import { checkStatuses } from '../../lib/stock-control.js';
 import { html } from '../../lib/ui.js';
@@ -61,7 +62,12 @@ export default function BooksCheckPage({ id }) {
 function Verdict({ of: { status, result, error } }) {
   const [tone, text, detail] = {
     RUNNING: [undefined, t('Checking the books. The shop keeps selling.')],
-    MATCHED: ['good', t('No differences. Orders, stock, payments, coupons, commissions, invoices and the ledger agree.')],
+    MATCHED: [
+      'good',
+      isInUse('AGENTS')
+        ? t('No differences. Orders, stock, payments, coupons, commissions, invoices and the ledger agree.')
+        : t('Books match'),
+    ],
     DIFFERENCES: [
       'bad',
       t('{n} difference needs your attention.|{n} differences need your attention.', { n: result?.difference_count }),
@@ -177,7 +183,7 @@ const Checked = ({ of }) => html`
         [t('Payments'), number(of.payments)],
         [t('Refunds'), number(of.refunds)],
         [t('Coupons'), number(of.coupons)],
-        [t('Commissions'), number(of.commissions)],
+        (isInUse('AGENTS') || of.commissions > 0) && [t('Commissions'), number(of.commissions)],
         [t('Ledger accounts'), number(of.ledger_accounts)],
         [t('Entries of the audit trail'), number(of.audit_entries)],
         [t('Rewritten for privacy or new keys'), number(of.rewritten_entries)],

@@ -11,7 +11,7 @@ import { Check, Select, Text } from '../../components/fields.js';
 import { differingLines, MarkdownField } from '../../components/markdown.js';
 import { Card, Page, UnloadedCard } from '../../components/page.js';
 import { useShopLanguages } from '../../components/translations.js';
-import { isExpected, pageBadge, roleNames } from './page-words.js';
+import { pageBadge, roleNames, useExpected } from './page-words.js';
 
 /** @typedef {import('../../types').Page} LegalPage */
 /** @typedef {import('../../types').PageOutline} Outline */
@@ -50,6 +50,7 @@ export default function Legal() {
 
 /** @param {{ pages: Record<string, LegalPage | undefined>, outlines: Outline[], country: string, checkout?: any }} props */
 function Editor({ pages, outlines, country, checkout }) {
+  const isExpected = useExpected(country);
   const roles = outlines.map(one => one.role);
   const titleOf = (/** @type {Outline} */ { role, title }) => pages[role]?.title ?? title;
   const consents = {
@@ -127,14 +128,14 @@ function Editor({ pages, outlines, country, checkout }) {
   const box = outline => {
     const { role } = outline;
     const [page, name] = [pages[role], roleNames()[role]];
-    const notes = [name !== titleOf(outline) && name, !isExpected(role, country) && t('Optional')].filter(Boolean);
+    const notes = [name !== titleOf(outline) && name, !isExpected(role) && t('Optional')].filter(Boolean);
     const Body = editor.values[plainField(role)] ? Text : MarkdownField;
     return html`
       <div class="card-part stack" data-gap="s" key=${role}>
         <${Body} lines=${6} ...${editor.field(role, titleOf(outline))} />
         <${Check} ...${editor.field(plainField(role), t('Show exactly as pasted'))} />
         <div class="line small" data-wrap>
-          ${pageBadge(page)}
+          ${(page || isExpected(role)) && pageBadge(page)}
           <span class="faint">${notes.join(' · ')}</span>
           <span class="end">
             ${page ? html`

@@ -2,6 +2,7 @@
 
 import { t } from '../../lib/i18n.js';
 import { statusBadge } from '../../components/basic.js';
+import { useSetting } from '../../components/choices.js';
 
 /** @returns {Record<string, string>} */
 export const roleNames = () => ({
@@ -22,5 +23,10 @@ export const pageBadge = page =>
 /** Countries whose shops commonly name the seller in their terms, and have no page for it. */
 const WITHOUT_IMPRINT = ['US', 'CA', 'AU', 'NZ'];
 
-/** @param {string} role @param {string} [country] */
-export const isExpected = (role, country = '') => role !== 'IMPRINT' || !WITHOUT_IMPRINT.includes(country);
+/** Returns a test of whether the shop should have the page of a role. @param {string} [country] */
+export function useExpected(country = '') {
+  const rules = useSetting('/config/consumer-rules');
+  const required = [rules?.required_pages, rules?.confirmation_pages].flat();
+  const optional = WITHOUT_IMPRINT.includes(country) ? ['SHIPPING', 'IMPRINT'] : ['SHIPPING'];
+  return (/** @type {string} */ role) => required.includes(role) || !optional.includes(role);
+}

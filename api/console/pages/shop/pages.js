@@ -10,7 +10,7 @@ import { Card, Page } from '../../components/page.js';
 import { Empty } from '../../components/state.js';
 import { DataTable } from '../../components/table.js';
 import { useShopLanguages } from '../../components/translations.js';
-import { isExpected, pageBadge, roleNames } from './page-words.js';
+import { pageBadge, roleNames, useExpected } from './page-words.js';
 
 /** @typedef {import('../../types').Page} Row */
 
@@ -62,11 +62,12 @@ export default function Pages() {
 
 function Offers() {
   const { shop } = useShopLanguages();
+  const isExpected = useExpected(shop?.country);
   /** @type {Row[] | undefined} */
   const pages = useList('/pages').data?.data;
   const open = Object.entries(roleNames())
     .map(([role, name]) => ({ role, name, page: pages?.find(one => one.role === role) }))
-    .filter(({ role, page }) => isExpected(role, shop?.country) && page?.status !== 'PUBLISHED');
+    .filter(({ role, page }) => isExpected(role) && page?.status !== 'PUBLISHED');
   if (!shop || !pages || !open.length) return null;
   return html`
     <${Card}

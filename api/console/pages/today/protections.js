@@ -3,6 +3,7 @@
 import { refresh, send, useResource } from '../../lib/api.js';
 import { isLocal } from '../../lib/foreign.js';
 import { t } from '../../lib/i18n.js';
+import { isInUse } from '../../lib/places.js';
 import { go, route } from '../../lib/router.js';
 import { may } from '../../lib/session.js';
 import { html, useState } from '../../lib/ui.js';
@@ -13,6 +14,8 @@ import { toast } from '../../components/toast.js';
 
 /** On a phone, the open list would fill the screen. */
 const IS_WIDE = matchMedia('(min-width: 52rem)').matches;
+
+const OF_AGENTS = ['release_after_returns', 'debts_set_off', 'new_payees_confirmed', 'unpaid_restocks_max_bps'];
 
 /** @returns {Record<import('../../types').Protection['name'], string>} */
 const labels = () => ({
@@ -72,14 +75,15 @@ export function Protections({ isEmpty }) {
     setDialog(html`<${SetupDialog} of=${setup} onClose=${() => setDialog(null)} />`);
   };
   const names = labels();
+  const listed = off.filter(({ name }) => isInUse('AGENTS') || !OF_AGENTS.includes(name));
   return html`
-    <${Card} title=${t('{n} protection is off|{n} protections are off', { n: off.length })}>
+    <${Card} title=${t('{n} protection is off|{n} protections are off', { n: listed.length })}>
       <div class="stack protections">
         <p>${t('Set up your shop before you sell: choose its country and currency, and turn the protections on.')}</p>
         <details class="small dim" open=${IS_WIDE}>
           <summary>${t('What will be turned on')}</summary>
           <ul>
-            ${off.map(({ name }) => html`
+            ${listed.map(({ name }) => html`
               <li key=${name}>${names[name]}</li>
             `)}
           </ul>

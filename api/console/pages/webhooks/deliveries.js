@@ -246,7 +246,7 @@ export const AttemptDialog = ({ of, onClose }) => html`
 
 /** @param {{ webhook: import('../../types').Webhook, onSent: (attempt: Attempt) => void, onClose: () => void }} props */
 export function TestDialog({ webhook, onSent, onClose }) {
-  const { all, groups } = useEventTypes();
+  const { all, groups } = useEventTypes(webhook.types);
   const [selected, words] = [new Set(webhook.types.flatMap(name => selectedBy(all, name))), names()];
   const types = groups
     .flatMap(group => group.types)

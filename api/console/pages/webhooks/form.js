@@ -2,6 +2,7 @@
 
 import { get, send, useResource } from '../../lib/api.js';
 import { t } from '../../lib/i18n.js';
+import { isInUse } from '../../lib/places.js';
 import { html, useState } from '../../lib/ui.js';
 import { Icon } from '../../components/basic.js';
 import { FormDialog } from '../../components/dialog-form.js';
@@ -38,10 +39,16 @@ const groupNames = () => ({
   shop: t('Shop'),
 });
 
-export function useEventTypes() {
+/** @param {EventType} one */
+const isOfAgents = one => one.type.startsWith('agent.');
+
+/** A shop without agents gets their types only if a subscription other than `*` selects one. @param {string[]} subscribed */
+export function useEventTypes(subscribed) {
   const { data, error } = useResource('/schemas/events');
   /** @type {EventType[]} */
-  const all = data?.data.filter((/** @type {EventType} */ one) => !UNSENT.includes(one.aggregate)) ?? [];
+  const sent = data?.data.filter((/** @type {EventType} */ one) => !UNSENT.includes(one.aggregate)) ?? [];
+  const showsAgents = isInUse('AGENTS') || subscribed.some(name => name !== '*' && selectedBy(sent, name).some(isOfAgents));
+  const all = sent.filter(one => showsAgents || !isOfAgents(one));
   const groups = [...new Set([...Object.keys(groupNames()), ...all.map(one => one.type.split('.')[0])])]
     .map(key => ({ key, label: groupNames()[key] ?? key, types: all.filter(one => one.type.startsWith(`${key}.`)) }))
     .filter(group => group.types.length);
@@ -57,7 +64,9 @@ export function selectedBy(all, name) {
 
 /** @param {import('../../components/form.js').Bound} props */
 export function TypePicker({ label, value, onInput, fault }) {
-  const { all, groups, error } = useEventTypes();
+  // A group must not vanish when its last type is unticked.
+  const [initial] = useState(value);
+  const { all, groups, error } = useEventTypes([...initial, ...value]);
   const [search, setSearch] = useState('');
   const [chosen, words, text] = [/** @type {string[]} */ (value), names(), search.trim().toLowerCase()];
   const covered = new Set(chosen.flatMap(name => selectedBy(all, name)));
