@@ -473,3 +473,49 @@ test('a transfer pays the balance after a gift card has paid the deposit', async
   await phone.tap('立即支付');
   await phone.see('杭州银行');
 });
+
+test("the shop's own method pays the rest after a gift card, in the checkout and at the cashier", async t => {
+  const { payment_methods } = await api('GET', '/config/checkout');
+  t.after(() => api('PATCH', '/config/checkout', { payment_methods }));
+  const own = await api('POST', '/payment-methods', { label: '到店付款', instructions: '请到龙井路门店付款' });
+  await api('PATCH', '/config/checkout', { payment_methods: [own.code] });
+  const phone = await customer(t);
+
+  /** @param {{ id: string }} item @param {number} amount @param {string} [button] */
+  async function orderWithCard(item, amount, button) {
+    const { code } = await api('POST', '/gift-cards', { amount: cny(amount) });
+    await choose(phone, item, button);
+    await phone.tap('使用礼品卡');
+    await phone.fill('卡密', code);
+    await phone.tap('查询');
+    await phone.tap('抵扣');
+    await phone.see('移除');
+    await phone.tap('提交订单');
+  }
+
+  /** @param {number} rest */
+  async function awaitsOwnMethod(rest) {
+    await phone.see(own.instructions);
+    const [order] = (await phone.api('GET', '/me/orders')).data;
+    assert.deepEqual([order.payment_provider, order.amount_due.amount], [own.code, rest]);
+  }
+
+  await orderWithCard(cup, 500);
+  await awaitsOwnMethod(5_300);
+
+  // The card pays, but the choice of the method does not reach the shop.
+  await phone.page.route('**/payments', route => route.abort());
+  await orderWithCard(cup, 800);
+  await phone.see('请核对应付金额');
+  await phone.page.unroute('**/payments');
+  await phone.tap(own.label);
+  await phone.tap('立即支付');
+  await awaitsOwnMethod(5_000);
+
+  // The card pays the whole deposit, so the checkout asks for no method.
+  await orderWithCard(box, 5_000, '支付定金');
+  await phone.see('应付尾款');
+  await phone.tap(own.label);
+  await phone.tap('立即支付');
+  await awaitsOwnMethod(32_800);
+});

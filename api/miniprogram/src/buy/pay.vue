@@ -7,6 +7,7 @@ import AppScreen from '@/components/AppScreen.vue';
 import GiftCardSheet from '@/components/GiftCardSheet.vue';
 import SubscribeButton from '@/components/SubscribeButton.vue';
 import { call, hasStatus, requireSession } from '@/lib/api';
+import { cart, loadCart } from '@/lib/cart';
 import { dateTime, money } from '@/lib/format';
 import { go, replace } from '@/lib/navigation';
 import { copy, useAction, usePage } from '@/lib/page';
@@ -23,6 +24,9 @@ async function load({ no = '' }) {
   const readSettings = () =>
     call('GET /storefront/checkout').catch(error => (hasStatus(error, 403) ? undefined : Promise.reject(error)));
   const [order, settings] = await Promise.all([read(), readSettings(), loadCustomer()]);
+
+  // Only a cart lists the shop's own methods. The others remain usable without it.
+  if ((order.payment_provider ?? 'gift_card') === 'gift_card') await loadCart().catch(() => {});
 
   // A sheet can fail, and the program can be closed, after the money has left.
   const openId = order.open_payment_ids?.slice(-1)[0];
@@ -43,13 +47,16 @@ const due = computed(() => order.value?.amount_due ?? order.value?.totals.grand_
 const deadline = computed(() => (isBalance.value ? order.value?.deadlines?.balance_until : order.value?.expire_time));
 const isHeld = computed(() => (order.value?.payment_provider ?? 'balance') === 'balance');
 const instant = computed(() => page.data?.settings?.payment_methods ?? [order.value?.payment_provider ?? '']);
+const own = computed(() => cart.value?.own_payment_methods ?? []);
 // Only an order for gift cards has no method yet. No presale is paid in cash.
 const later = computed(() => {
   const { payment_provider, payments, replaces } = order.value ?? {};
   if (replaces || (payment_provider ?? 'gift_card') !== 'gift_card') return [];
-  return (page.data?.settings?.later_payment_methods ?? []).filter(id => isTransfer(id) || !payments?.length);
+
+  const builtIn = (page.data?.settings?.later_payment_methods ?? []).filter(id => isTransfer(id) || !payments?.length);
+  return [...builtIn, ...own.value.map(one => one.code).filter(isTransfer)];
 });
-const methods = computed(() => usableMethods([...instant.value, ...later.value], due.value, [], isHeld.value));
+const methods = computed(() => usableMethods([...instant.value, ...later.value], due.value, own.value, isHeld.value));
 const method = computed(() =>
   due.value?.amount ? chosenMethod(methods.value, wantedMethod.value ?? order.value?.payment_provider) : 'balance',
 );
