@@ -27,6 +27,7 @@ pub fn revived_card(view: &ReadView, body: &str) -> Result<Option<GiftCard>> {
 
     Ok(Some(GiftCard {
         last_characters: lost.last_characters,
+        former_characters: lost.former_characters,
         code_hash: Some(hash),
         import_hash: lost.import_hash,
         disabled: true,

@@ -37,6 +37,9 @@ pub struct GiftCard {
     pub amount: Money,
     /// The last four characters of the code. Empty for a moment after a sale or a refund.
     pub last_characters: String,
+    /// Those of its code in another shop, if an import has replaced that. Its holder may still name them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub former_characters: Option<String>,
     /// A keyed hash, by which a code finds its card.
     pub code_hash: Option<String>,
     /// The encrypted code. It is not kept for a card that was imported with its code.
@@ -118,6 +121,7 @@ impl GiftCard {
             source,
             amount,
             last_characters: String::new(),
+            former_characters: None,
             code_hash: None,
             sealed_code: None,
             import_hash: None,
@@ -214,7 +218,9 @@ impl DocumentBody for GiftCard {
         let by_code =
             if self.code_hash.is_some() { Self::ending_in(&self.last_characters) } else { Self::WITHOUT_CODE };
         let by_import = self.import_hash.as_deref().map(Self::imported_as);
-        [ListKey::ALL, by_code].into_iter().chain(self.order_id.map(Self::of_order)).chain(by_import).collect()
+        let by_former_code = self.former_characters.as_deref().map(Self::ending_in).filter(|key| *key != by_code);
+        let optional = [self.order_id.map(Self::of_order), by_import, by_former_code];
+        [ListKey::ALL, by_code].into_iter().chain(optional.into_iter().flatten()).collect()
     }
 
     fn code(&self) -> Option<&str> {

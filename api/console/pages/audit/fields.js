@@ -222,6 +222,7 @@ export const otherFields = () => ({
   unproven_profiles_removed: t('Password resets remove unconfirmed details'),
   free_skus_blocked: t('Items priced at 0 are only given as gifts'),
   free_over_minor: t('Free from'),
+  former_characters: t('Last four characters of the former code'),
   from: t('From'),
   from_location_id: t('From'),
   fulfilment_status: t('Shipment'),

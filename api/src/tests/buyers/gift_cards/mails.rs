@@ -98,14 +98,14 @@ async fn the_mails_about_a_payment_name_the_share_of_cards() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_imported_card_says_that_it_replaces_the_old_one_and_keeps_its_ending() {
+async fn an_imported_card_says_that_it_replaces_the_old_one_and_is_found_by_its_ending() {
     let shop = CardShop::with_all_mails().await;
     let file =
         format!("Last characters,Balance,Currency,Email,Note\nab12,7.00,CNY,ada@example.com,{}\n", "ü".repeat(500));
     assert_eq!(counts(&shop.bench.import("", file.as_str()).await), [1, 0, 0, 0]);
 
     assert!(shop.mail(1).await.contains("replaces your gift card from the former shop"));
-    let note = text(&shop.read("gift-cards").await["data"][0]["note"]);
+    let note = text(&shop.read("gift-cards?last_characters=ab12").await["data"][0]["note"]);
     assert!(note.starts_with("Former code: …AB12 · ü"), "{note}");
     assert_eq!(note.chars().count(), 500);
 }

@@ -37,7 +37,10 @@ pub fn plan(api: &ApiState, view: &ReadView, row: &ImportedGiftCard) -> ApiResul
     card.note.clone_from(&row.note);
     if row.email.is_some() {
         card.email.clone_from(&row.email);
-        card.note = note_with_ending(api, row)?;
+        if !row.last_characters.trim_matches('X').is_empty() {
+            card.former_characters = Some(row.last_characters.clone());
+            card.note = note_with_ending(api, row)?;
+        }
         card.import_hash = Some(hash);
         card = card.with_code(new_code(api)?);
     } else {
@@ -51,12 +54,8 @@ pub fn plan(api: &ApiState, view: &ReadView, row: &ImportedGiftCard) -> ApiResul
     Ok(StepPlan::Write(Box::new(Command::Document(request)), Done::Created))
 }
 
-/// The holder of a card with a new code may still name the old one. Its ending comes first, so that it is never cut off.
+/// Lists and exports show the note. The old ending comes first, so that it is never cut off.
 fn note_with_ending(api: &ApiState, row: &ImportedGiftCard) -> ApiResult<String> {
-    if row.last_characters.trim_matches('X').is_empty() {
-        return Ok(row.note.clone());
-    }
-
     let languages = api.languages();
     let language = languages.get(api.shop.rules()?.languages.own);
     let former = language.named(TextArea::Messages, "words", "former_code").replace("{{ending}}", &row.last_characters);

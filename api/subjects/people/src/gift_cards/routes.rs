@@ -76,7 +76,7 @@ pub fn endpoints() -> Vec<Endpoint> {
 
 fn parameter(name: &str) -> Option<Value> {
     let text = match name {
-        "last_characters" => "Selects by the last four characters of the code.",
+        "last_characters" => "Selects by the last four characters of the code, or of one that an import has replaced.",
         "order_no" => "Selects the cards that this order has sold, or was refunded to.",
         _ => return None,
     };
