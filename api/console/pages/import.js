@@ -515,7 +515,7 @@ function Contents({ file, preview, answers, busy, onAnswer }) {
       <${Levels}
         name=${t('Price')}
         count=${counts.prices}
-        rows=${preview.price_rows.map(row => [row.row, row.sku_code, money(row.price)])}
+        rows=${preview.price_rows.map(row => [row.row, row.sku_code, priceChange(row)])}
       />
     `}
     ${preview.price_lists.length > 0 && html`
@@ -558,6 +558,10 @@ function onHand(variants) {
   if (variants.length && !counted.length) return t('Not counted');
   return number(counted.reduce((sum, one) => sum + (one.on_hand ?? 0), 0));
 }
+
+/** @param {import('../types').ImportedPrice} row */
+const priceChange = ({ current_price: old, price }) =>
+  old && money(old) !== money(price) ? `${money(old)} → ${money(price)}` : money(price);
 
 /** The first changes of stock or prices. @param {{ title?: string, label?: string, name: string, count: number, rows: [row: number, code: string, value: string][] }} props */
 const Levels = ({ title = t('Preview'), label = t('SKU'), name, count, rows }) => html`

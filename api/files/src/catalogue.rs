@@ -367,6 +367,9 @@ pub struct ImportedPrice {
     pub line: u64,
     pub sku_code: String,
     pub price: PriceTag,
+    /// The price that it replaces. Only in the preview of a shop that has the SKU.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub current_price: Option<PriceTag>,
     /// The region, store view or customer group of the price; null for the SKU's own.
     pub list: Option<String>,
     /// Units that an order must have at least.
@@ -380,7 +383,16 @@ impl ImportedPrice {
     /// The price of a SKU itself. `place` is its row and line.
     pub fn of_sku((row, line): (u64, u64), sku_code: &str, price: PriceTag) -> Self {
         let sku_code = sku_code.to_owned();
-        Self { row, line, sku_code, price, list: None, min_quantity: 1, terms: PriceTerms::default() }
+        Self {
+            row,
+            line,
+            sku_code,
+            price,
+            current_price: None,
+            list: None,
+            min_quantity: 1,
+            terms: PriceTerms::default(),
+        }
     }
 
     /// Makes it a price for a market, a store view or a customer group only.

@@ -53,6 +53,17 @@ async fn rare_warnings_come_before_frequent_ones_and_tax_free_goods_stay_so() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_preview_of_prices_shows_those_that_they_replace() {
+    let bench = &Bench::start().await;
+    bench.import(CNY, SIGN).await;
+
+    let file = "SKU,Price\nSIGN,250\nOTHER,3\n";
+    let shown = bench.send(preview("?currency=CNY&mode=changes", file)).await.expect(200);
+    assert_eq!(shown["price_rows"][0]["current_price"]["amount"], 2_500, "{shown}");
+    assert_eq!(shown["price_rows"][1]["current_price"], Value::Null);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn products_that_share_a_sku_arrive_and_get_their_own_stock() {
     let bench = &Bench::start().await;
     let products = "Handle,Title,Variant SKU,Variant Inventory Tracker,Variant Price\nash,Ash,R,shopify,99\noak,Oak,R,shopify,119\n";

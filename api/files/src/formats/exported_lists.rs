@@ -139,6 +139,7 @@ impl ExportedList {
                     line: cells.record.line,
                     sku_code,
                     price,
+                    current_price: None,
                     list: (!is_own).then(|| list.clone()),
                     min_quantity,
                     terms: PriceTerms {

@@ -1,7 +1,7 @@
 //! `POST /imports/preview`: shows what a file contains. Nothing is stored: the client sends the file
 //! again with the answers to the questions.
 
-use agora_actors::Consistency;
+use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
     endpoint::Call,
     request::{parameters, query::Query},
@@ -14,8 +14,8 @@ use agora_api_base::{
 };
 use agora_domain::{Currency, catalogue::CompareAtKind, people::Permission};
 use agora_files::{
-    AmountUnit, ColumnField, ColumnMap, DateOrder, DecimalMark, ImportAnswers, MarketCurrencies, ReadFile, TableMode,
-    TextEncoding,
+    AmountUnit, ColumnField, ColumnMap, DateOrder, DecimalMark, ImportAnswers, MarketCurrencies, PriceTag, ReadFile,
+    TableMode, TextEncoding,
 };
 use serde_json::Value;
 
@@ -113,6 +113,14 @@ pub async fn add_settings(call: &Call, answers: &mut ImportAnswers) -> ApiResult
     Ok(())
 }
 
+/// Adds the present prices to the rows that the report lists, so that a slip of a decimal place stands out.
+fn add_current_prices(file: &mut ReadFile, view: &ReadView, listed_max: usize) -> ApiResult<()> {
+    for row in file.catalogue.prices.iter_mut().take(listed_max).filter(|row| row.list.is_none()) {
+        row.current_price = view.sku_by_code(&row.sku_code)?.map(|sku| PriceTag(sku.terms.price));
+    }
+    Ok(())
+}
+
 enum Contents {
     /// The finished report.
     Goods(String),
@@ -147,6 +155,7 @@ pub async fn preview(mut call: Call) -> ApiResult<Reply> {
         products::compare(&mut file, &shop.read_local()?)?;
         omissions::report(&mut file, &shop.read_local()?, update_prices == Some(true), adds_costs)?;
         price_lists::rehearse(&mut file, &shop)?;
+        add_current_prices(&mut file, &shop.read_local()?, listed)?;
         serde_json::to_string(&file.report(listed)).map(Contents::Goods).map_err(Problem::storage)
     });
     let (_, contents) = read.await?;
