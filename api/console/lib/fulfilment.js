@@ -168,10 +168,10 @@ export const isToNewCard = (payout, refund, order) =>
   );
 
 /**
- * Returns the lines without gift cards, which nobody packs, unless there are no others. Only an order with a tax policy marks its cards.
+ * Returns the lines without gift cards, which nobody packs, unless there are no others.
  * @param {import('../types').Order} order @param {LineUnits[]} lines
  */
 export function linesToPack(order, lines) {
-  const goods = lines.filter(line => lineOf(order, line.line_id)?.tax_basis?.reason !== 'GIFT_CARD');
+  const goods = lines.filter(line => !lineOf(order, line.line_id)?.gift_card);
   return goods.length ? goods : lines;
 }

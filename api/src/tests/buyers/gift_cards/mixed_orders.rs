@@ -13,6 +13,15 @@ impl CardShop {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn an_order_marks_the_lines_that_sell_cards() {
+    let shop = CardShop::open().await;
+    let order = shop.read(&format!("orders/{}", shop.place(1, 1).await)).await;
+
+    assert_eq!(order["lines"][0]["gift_card"], Value::Null);
+    assert_eq!(order["lines"][1]["gift_card"], true);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn staff_make_no_cards_alone_by_recording_a_transfer() {
     let shop = CardShop::open().await;
     shop.set(Method::PATCH, "config/refunds", json!({"four_eyes": true})).await;

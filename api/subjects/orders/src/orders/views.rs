@@ -168,6 +168,9 @@ struct OrderLineView<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     agent_price: Option<MoneyView>,
     picture: Option<Text<PictureHash>>,
+    /// True if it sells gift cards, which nobody packs.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    gift_card: bool,
     #[serde(flatten)]
     entered: Option<EnteredView>,
     /// Units that were refunded.
@@ -238,6 +241,7 @@ impl Serialize for Lines<'_> {
                 },
                 agent_price: order.agent_price(line_id).map(MoneyView::from),
                 picture: picture.map(Text),
+                gift_card: order.is_gift_card(line_id),
                 entered: show_entered(order.line_fields(at), *reader),
                 refunded_quantity: Some(order.refunded_quantity(line_id)).filter(|units| *units > 0),
                 removed_quantity: Some(order.removed_quantity(line_id)).filter(|units| *units > 0),
