@@ -80,6 +80,9 @@ export function time(at, options = { day: 'numeric', month: 'short', hour: '2-di
   return formatter('DateTimeFormat', { hourCycle: 'h23', timeZone: zone.value, ...options }).format(new Date(at));
 }
 
+/** @param {string} end the first instant after a period */
+export const lastMinute = end => time(Date.parse(end) - 1, { dateStyle: 'medium', timeStyle: 'short' });
+
 /** Returns a time with its zone, for readers who may be in another one. @param {string | number} at */
 export function deadline(at) {
   // Chinese formats would put the zone between the date and the time.

@@ -1,7 +1,7 @@
 // One gift card: its balance, where the money went, and what staff can change.
 
 import { send, useResource } from '../lib/api.js';
-import { money, time } from '../lib/format.js';
+import { lastMinute, money } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { href } from '../lib/router.js';
 import { html } from '../lib/ui.js';
@@ -120,12 +120,7 @@ export default function GiftCardPage({ id }) {
               [t('Source'), cardSources()[card.source]],
               card.order_id && [t('Order'), orderLink(card.order_id)],
               card.email && [t('E-mail'), card.email],
-              [
-                t('Expires'),
-                card.expires_at
-                  ? time(Date.parse(card.expires_at) - 1, { dateStyle: 'medium', timeStyle: 'short' })
-                  : t('No expiry'),
-              ],
+              [t('Expires'), card.expires_at ? lastMinute(card.expires_at) : t('No expiry')],
               card.note && [t('Internal note'), card.note],
             ]}
           />

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
 import { PHONE, assertAccessible, dialog, open, page, signIn, visit } from './browser.mjs';
-import { add, beginToBuy, checkOut, fill, newEmail, orderPath, press, product, see, unique } from './buyer.mjs';
+import { add, beginToBuy, checkOut, expectFailures, fill, newEmail, orderPath, press, product, see, unique } from './buyer.mjs';
 import { api, cny, home, signInApi } from './shop.mjs';
 
 before(signInApi);
@@ -123,6 +123,12 @@ test('the coupon field of the checkout takes a card, and that of the cart says w
   await page.getByText('Use a gift card', { exact: true }).click();
   await redeem(second.code);
   assert.equal(await page.getByText('We don’t know this code').count(), 0);
+
+  await page.route('**/gift-cards/balance', route => route.fulfill({ status: 429, json: { code: 'RATE_LIMITED' } }));
+  const sent = page.waitForRequest(request => !!request.postData()?.includes('"coupon_codes":["SIXTEENLETTERS26"]'));
+  await apply('SIXTEENLETTERS26');
+  await sent;
+  expectFailures(/429/);
 });
 
 test('a refund names the part that goes to a new card, and offers a guest no wallet', async () => {

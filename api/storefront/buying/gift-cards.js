@@ -1,7 +1,7 @@
 // Gift cards in the checkout and on the page of an order. A card pays after its order is placed, like any method.
 
 import { Icon } from '../../console/components/basic.js';
-import { money, time } from '../../console/lib/format.js';
+import { lastMinute, money } from '../../console/lib/format.js';
 import { t } from '../../console/lib/i18n.js';
 import { isUnpaid } from '../../console/lib/orders.js';
 import { html, useEffect, useState } from '../../console/lib/ui.js';
@@ -98,8 +98,12 @@ export function useGiftCards({ quote, payable_by_gift_cards: payable, deposit_re
     setEntered([...entered.filter(one => plainCode(one) !== plainCode(card)), card]);
   }
 
-  /** Returns whether a code from the coupon field is a card. Other forms are not tried, as each miss counts as a guess. @param {string} code */
-  const accept = async code => payable?.amount > 0 && CODE_FORM.test(code) && add(code).then(() => true, ignore(404));
+  /**
+   * Returns whether a code from the coupon field is a card. Other forms are not tried, as each miss counts as a guess.
+   * Without guesses left, the code may still be a coupon.
+   * @param {string} code
+   */
+  const accept = async code => payable?.amount > 0 && CODE_FORM.test(code) && add(code).then(() => true, ignore(404, 429));
 
   /** Never rejects: the order exists, and its page shows what is left to pay. @param {string} no @param {string} method */
   async function pay(no, method) {
@@ -163,9 +167,6 @@ export function PayByCard({ order, token, onChange }) {
 }
 
 const shopName = () => document.querySelector('meta[property="og:site_name"]')?.getAttribute('content');
-
-/** @param {string} end the first instant at which a card pays nothing */
-const lastMinute = end => time(Date.parse(end) - 1, { dateStyle: 'medium', timeStyle: 'short' });
 
 /** @param {{ card: Card, children?: any }} props */
 export const CardFace = ({ card, children }) => html`
