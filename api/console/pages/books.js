@@ -3,7 +3,6 @@
 import { send } from '../lib/api.js';
 import { number, time } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
-import { isInUse } from '../lib/places.js';
 import { go, href } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { checkStatuses } from '../lib/stock-control.js';
@@ -56,8 +55,7 @@ export default function BooksChecks() {
         columns=${columns()}
         empty=${
           html`<${Empty} icon="shield-check" title=${t('Nothing compared yet')}>
-            ${isInUse('AGENTS') &&
-              t('Every night, the shop compares all orders with stock, payments, coupons, commissions, invoices and the ledger.')}
+            ${t('Every night, the shop compares all orders with stock, payments, coupons, invoices and the ledger.')}
           <//>`
         }
       />

@@ -260,7 +260,7 @@ function EditPerson({ old, onSecret, onChanged, onClose }) {
           value=${scope}
           onInput=${setLimit}
           problem=${problem}
-          help=${t('Stock is then hidden, except in the reports of their categories. A limit by place or agent hides those too.')}
+          help=${t('Stock is then hidden, except in the reports of their categories. Any other limit hides those too.')}
         />
       `}
       ${!old && html`

@@ -9,8 +9,7 @@ test('the books of the shop agree, and a difference would be a task', async () =
   await signIn();
   await open('/books');
   await press('Check the books');
-  await see('What was compared');
-  await see('Books match');
+  await see('No differences.');
 
   // No request can cause a difference, so the responses are changed.
   const differences = [

@@ -62,12 +62,7 @@ export default function BooksCheckPage({ id }) {
 function Verdict({ of: { status, result, error } }) {
   const [tone, text, detail] = {
     RUNNING: [undefined, t('Checking the books. The shop keeps selling.')],
-    MATCHED: [
-      'good',
-      isInUse('AGENTS')
-        ? t('No differences. Orders, stock, payments, coupons, commissions, invoices and the ledger agree.')
-        : t('Books match'),
-    ],
+    MATCHED: ['good', t('No differences. Orders, stock, payments, coupons, invoices and the ledger agree.')],
     DIFFERENCES: [
       'bad',
       t('{n} difference needs your attention.|{n} differences need your attention.', { n: result?.difference_count }),

@@ -122,7 +122,7 @@ function Programs() {
   return html`
     <${Card}>
       <${Empty} icon="smartphone" title=${t('Sell in WeChat and Alipay')} action=${action}>
-        ${t('The mini program has your look, products, orders and agents. Register one at the platform, then add its AppID here.')}
+        ${t('The mini program has your look, products and orders. Register one at the platform, then add its AppID here.')}
       <//>
     <//>
   `;
