@@ -108,6 +108,23 @@ fn a_later_imported_card_is_listed_only_if_something_has_happened_to_it() {
     assert_eq!(kinds, [RevocationKind::CardCreated, RevocationKind::BalanceChanged]);
 }
 
+#[test]
+fn more_later_cards_than_a_restore_keeps_are_reported_and_displace_no_payment() {
+    let card = GiftCard::new(GiftCardSource::Issued, Money::new(100, Currency::CNY));
+    let card = GiftCard { code_hash: Some("hash".into()), ..card };
+    let mut revocations = Revocations::default();
+    let changes = (1..=50_001).map(|id| written(Uid(id), "created", &card)).collect();
+    revocations.add(&ArchivedWrite { changes, legs: Vec::new(), actor: INTRUDER, time_ms: 1 });
+    assert!(revocations.is_partial);
+
+    let paid = AccountEvent::Paid { order: Uid(7).into(), amount: card.amount };
+    let changes = vec![Change::Account(AccountId(BOB), paid)];
+    let legs = vec![Leg { account: LedgerAccount::GiftCard(AccountId(BOB)), amount: card.amount }];
+    revocations.add(&ArchivedWrite { changes, legs, actor: INTRUDER, time_ms: 2 });
+    assert_eq!(revocations.list.len(), 50_001);
+    assert_eq!(revocations.list[50_000].kind, RevocationKind::BalanceChanged);
+}
+
 /// hashicorp/waypoint#3383 and pingcap/tidb#40418: nobody could sign in after a restore.
 #[test]
 fn the_last_owner_keeps_access() {
