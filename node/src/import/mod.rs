@@ -110,7 +110,7 @@ pub async fn run(args: &ImportArgs) -> anyhow::Result<()> {
     }
 }
 
-/// Lets the `questions` of the shop's preview decide what is asked, because older scripts cannot answer new ones.
+/// Asks only the `questions` of the shop's preview, because older scripts cannot answer new ones.
 fn follow_shop(file: &mut ReadFile, questions: &[Value], is_importing: bool) {
     let asks = |id: &str| questions.iter().any(|question| question["id"] == id && question["is_open"] == true);
     if !asks("map") {
