@@ -105,20 +105,22 @@ mod tests {
         open_database(dir.path(), &options).unwrap().keyspace("index", small_files).unwrap();
         let rows = FjallRows::create(dir.path(), &options).unwrap();
         let index = rows.handles.read().index.keyspace.clone();
-        let mut was_throttled = false;
-        for flush in 1..=60 {
+        let (mut flush, mut throttles) = (0, 0);
+        // The worker's timing decides when it is first seen behind. It gets further behind with each level.
+        while throttles < 3 {
+            flush += 1;
+            assert!(flush < 300, "the worker alone kept up");
             let mut batch = Batch::new(flush);
             (0..ROWS).for_each(|row| batch.insert(Index, key(flush * ROWS + row), vec![7; 1_000]));
             rows.commit(batch).unwrap();
-            was_throttled |= rows.is_throttled();
+            throttles += u32::from(rows.is_throttled());
             if let Some(thread) = rows.writer.lock().merger.thread.take() {
                 thread.join().unwrap();
             }
             assert!(!is_behind(&index), "{} runs before flush {flush}", index.tree.l0_run_count());
             rows.flush(Index);
         }
-        assert!(was_throttled, "the worker alone fell behind");
-        rows.commit(Batch::new(61)).unwrap();
-        assert!((ROWS..61 * ROWS).all(|number| rows.get(Index, &key(number)).unwrap().is_some()));
+        rows.commit(Batch::new(flush + 1)).unwrap();
+        assert!((ROWS..(flush + 1) * ROWS).all(|number| rows.get(Index, &key(number)).unwrap().is_some()));
     }
 }
