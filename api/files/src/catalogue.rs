@@ -367,7 +367,7 @@ pub struct ImportedPrice {
     pub line: u64,
     pub sku_code: String,
     pub price: PriceTag,
-    /// The price that it replaces. Only in the preview of a shop that has the SKU.
+    /// The SKU's price before the import. Only in the preview of a shop that has the SKU.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub current_price: Option<PriceTag>,
     /// The region, store view or customer group of the price; null for the SKU's own.
