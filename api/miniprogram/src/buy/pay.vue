@@ -21,12 +21,11 @@ async function load({ no = '' }) {
   requireSession();
   const read = () => call('GET /orders/{order_no}', { path: { order_no: no } });
   // A closed shop shows no settings, but its orders can still be paid.
-  const readSettings = () =>
-    call('GET /storefront/checkout').catch(error => (hasStatus(error, 403) ? undefined : Promise.reject(error)));
-  const [order, settings] = await Promise.all([read(), readSettings(), loadCustomer()]);
+  const unlessClosed = (error: unknown) => (hasStatus(error, 403) ? undefined : Promise.reject(error));
+  const [order, settings] = await Promise.all([read(), call('GET /storefront/checkout').catch(unlessClosed), loadCustomer()]);
 
-  // Only a cart lists the shop's own methods. The others remain usable without it.
-  if ((order.payment_provider ?? 'gift_card') === 'gift_card') await loadCart().catch(() => {});
+  // Only a cart lists the shop's own methods.
+  if ((order.payment_provider ?? 'gift_card') === 'gift_card') await loadCart().catch(unlessClosed);
 
   // A sheet can fail, and the program can be closed, after the money has left.
   const openId = order.open_payment_ids?.slice(-1)[0];
