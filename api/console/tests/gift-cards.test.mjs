@@ -128,6 +128,7 @@ test('the coupon field of the checkout takes a card, and that of the cart says w
   const sent = page.waitForRequest(request => !!request.postData()?.includes('"coupon_codes":["SIXTEENLETTERS26"]'));
   await apply('SIXTEENLETTERS26');
   await sent;
+  await see(advice);
   expectFailures(/429/);
 });
 
@@ -160,6 +161,27 @@ test('a refund names the part that goes to a new card, and offers a guest no wal
   await visit({}, '');
   await page.goto(bookmark);
   await see(`A new gift card (${rest}) · Gift card (¥15.00)`);
+});
+
+test('a refund counts no gift card among the units that will not be shipped', async () => {
+  const variants = [{ code: unique(), price: cny(5_000), gift_card: true }];
+  const { slug } = await api('POST', '/products', { title: unique(), status: 'ACTIVE', variants });
+  await visit({}, '');
+  await add({ path: `/p/${slug}` });
+  await add(await product());
+  await checkOut();
+  await page.getByLabel('Bank transfer').check();
+  await press(/^Place order/);
+  await see(/Transfer ¥/);
+  const path = orderPath();
+  await api('POST', `${path}/confirm-payment`, { provider: 'bank_transfer' });
+
+  await visit();
+  await signIn();
+  await open(path);
+  await page.getByRole('button', { name: 'Refund', exact: true }).click();
+  await press('Select all');
+  await dialog().getByText('1 unit will not be shipped.').waitFor();
 });
 
 test('a card shows the name of the shop, and its last day', async () => {

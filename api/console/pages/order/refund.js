@@ -178,14 +178,12 @@ function Scope({ order, rest, draft: { values, field, set } }) {
 
 /** @param {{ of: Refund, order: Order }} props */
 function Outcome({ of: refund, order }) {
+  const goods = refund.lines.filter(line => !lineOf(order, line.line_id)?.gift_card);
   // A refund takes unshipped units first.
   const n =
     order.fulfilment_status === 'UNFULFILLED'
-      ? unitsOf(refund.lines)
-      : refund.lines.reduce(
-          (sum, line) => sum + Math.min(line.quantity, lineOf(order, line.line_id)?.unshipped_quantity ?? 0),
-          0,
-        );
+      ? unitsOf(goods)
+      : goods.reduce((sum, line) => sum + Math.min(line.quantity, lineOf(order, line.line_id)?.unshipped_quantity ?? 0), 0);
   const notes = [
     n > 0 && t('{n} unit will not be shipped.|{n} units will not be shipped.', { n }),
     refund.payouts.some(one => isManual(one.provider)) && t('Pay it back, then confirm the refund.'),
