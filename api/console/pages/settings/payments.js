@@ -4,6 +4,7 @@ import { get, send, useList } from '../../lib/api.js';
 import { isLocal, showsChina } from '../../lib/foreign.js';
 import { t } from '../../lib/i18n.js';
 import { PROVIDERS } from '../../lib/payments.js';
+import { isInUse } from '../../lib/places.js';
 import { may } from '../../lib/session.js';
 import { html } from '../../lib/ui.js';
 import { paymentMethods, useSetting } from '../../components/choices.js';
@@ -84,6 +85,7 @@ export default function PaymentSettings() {
                   help: t('A payment with test keys then cannot be refunded to a wallet, where it would buy real goods.'),
                 })}
                 ${showsChina() &&
+                  isInUse('AGENTS') &&
                   input('wechat_payouts_limited', t('WeChat’s usual limit of ¥200 a payout'), {
                     box: true,
                     help: t('¥200 a transfer and ¥2,000 per agent and day, unless you have entered others.'),

@@ -3,6 +3,7 @@
 import { send } from '../../lib/api.js';
 import { time } from '../../lib/format.js';
 import { lang, t } from '../../lib/i18n.js';
+import { isInUse } from '../../lib/places.js';
 import { may } from '../../lib/session.js';
 import { html, useState } from '../../lib/ui.js';
 import { Badge, Tool } from '../../components/basic.js';
@@ -42,7 +43,10 @@ export function ProviderCard({ service, all, children }) {
   const mayWrite = may('providers:write');
   const check = (/** @type {Account} */ { id }) => {
     setUnproven([]);
-    const test = () => send('POST', `${path}/${id}/check`, {}, { retries: 0 }).then(result => setUnproven(result.unproven ?? []));
+    const test = () =>
+      send('POST', `${path}/${id}/check`, {}, { retries: 0 }).then(({ unproven = [] }) =>
+        setUnproven(unproven.filter((/** @type {string} */ code) => code !== 'PAYOUTS' || isInUse('AGENTS'))),
+      );
     return checking.run(test, t('{name} accepts the keys', { name }));
   };
   return html`

@@ -1,6 +1,7 @@
 // The options that only an account at WeChat Pay has: its apps, reports of shipments, and the scene of payouts.
 
 import { t } from '../../lib/i18n.js';
+import { isInUse } from '../../lib/places.js';
 import { html } from '../../lib/ui.js';
 import { Text } from '../../components/fields.js';
 import { Choices, Group, Minor } from '../../components/inputs.js';
@@ -65,6 +66,11 @@ export const WechatFields = ({ field, draft, ownApp }) => html`
     help=${t('Choose the mini programs with 订单发货管理. Each needs its AppSecret in the settings of sign-in.')}
     options=${appsIn(`${ownApp} ${draft.app_ids}`).map(app => [app, app])}
   />
+  ${isInUse('AGENTS') && html`<${PayoutFields} field=${field} draft=${draft} />`}
+`;
+
+/** @param {{ field: import('../../components/form.js').Binder, draft: ReturnType<typeof wechatDraft> }} props */
+const PayoutFields = ({ field, draft }) => html`
   <${Group} label=${t('Payouts to agents')} help=${t('As granted under 商家转账 in the merchant platform. 1005 is 佣金报酬.')}>
     <div class="stack">
       <${Text} ...${field('options/transfer_scene/scene_id', t('Transfer scene ID'))} />
