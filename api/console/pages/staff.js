@@ -23,26 +23,15 @@ import { ResetCustomers } from './staff/reset-customers.js';
 /** @typedef {import('../types').ApiKey} ApiKey */
 /** @typedef {import('../types').ChangedStaff} ChangedStaff */
 
-/** @param {string[]} subjects */
-const listOf = (...subjects) => subjects.join(comma());
-
 const roles = () =>
   /** @type {Record<string, [name: string, can: string]>} */ ({
     OWNER: [t('Owner'), t('Everything in the shop, and who may use it.')],
-    MANAGER: [
-      t('Manager'),
-      isInUse('AGENTS') ? t('Orders, shipping, customers and agents.') : listOf(t('Orders'), t('Shipping'), t('Customers')),
-    ],
+    MANAGER: [t('Manager'), t('Runs daily business, such as orders, shipping, customers and refunds.')],
     CATALOG: [t('Catalogue'), t('Products, categories and prices.')],
     WAREHOUSE: [t('Warehouse'), t('Stock and shipping.')],
     MARKETING: [t('Marketing'), t('Promotions, coupons and flash sales.')],
     SUPPORT: [t('Support'), t('Sees orders and customers.')],
-    FINANCE: [
-      t('Finance'),
-      isInUse('AGENTS')
-        ? t('Sees orders, changes wallets, approves withdrawals.')
-        : listOf(t('Payments'), t('Refunds'), t('Wallet')),
-    ],
+    FINANCE: [t('Finance'), t('Sees orders and customers, changes wallets, approves outgoing money.')],
     AUDITOR: [t('Auditor'), t('Sees everything except customers, changes nothing.')],
     ANALYST: [t('Analyst'), t('Sees reports, products and stock, but neither orders nor customers.')],
     CLUSTER_ADMIN: [t('Cluster administrator'), t('Manages the nodes, without access to the shop.')],

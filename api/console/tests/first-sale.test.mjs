@@ -251,8 +251,8 @@ async function assertStaffWithoutAgents() {
   await open('/staff');
   await page.getByRole('button', { name: 'Add', exact: true }).click();
   for (const [role, help] of [
-    ['MANAGER', 'Orders, Shipping, Customers'],
-    ['FINANCE', 'Payments, Refunds, Wallet'],
+    ['MANAGER', 'Runs daily business'],
+    ['FINANCE', 'changes wallets'],
   ]) {
     await dialog().getByLabel('Role').selectOption(role);
     await dialog().getByText(help).waitFor();
