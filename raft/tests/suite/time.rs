@@ -23,7 +23,8 @@ async fn a_leader_two_days_ahead_does_not_move_log_time_while_a_node_is_down() {
     // The clock of the dead node outvotes the wrong one until it no longer counts.
     eventually("two clocks that disagree", || {
         let node = cluster.node(wrong);
-        (node.status().health == Health::Ok && !node.journal().clock_trusted()).then_some(())
+        // In the other order, the health may be from before the clock was outvoted.
+        (!node.journal().clock_trusted() && node.status().health == Health::Ok).then_some(())
     })
     .await;
 
