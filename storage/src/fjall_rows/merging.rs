@@ -105,7 +105,8 @@ mod tests {
         open_database(dir.path(), &options).unwrap().keyspace("index", small_files).unwrap();
         let rows = FjallRows::create(dir.path(), &options).unwrap();
         let index = rows.handles.read().index.keyspace.clone();
-        let (mut flush, mut throttles) = (0, 0);
+        let mut flush = 0;
+        let mut throttles = 0;
         // The worker's timing decides when it is first seen behind. It gets further behind with each level.
         while throttles < 3 {
             flush += 1;
