@@ -167,11 +167,14 @@ export const isToNewCard = (payout, refund, order) =>
       one.provider === 'gift_card' && (one.payment_id ?? null) === payout.payment_id && one.amount.amount >= payout.amount.amount,
   );
 
+/** @param {import('../types').Order} order @param {LineUnits[]} lines */
+export const withoutGiftCards = (order, lines) => lines.filter(line => !lineOf(order, line.line_id)?.gift_card);
+
 /**
  * Returns the lines without gift cards, which nobody packs, unless there are no others.
  * @param {import('../types').Order} order @param {LineUnits[]} lines
  */
 export function linesToPack(order, lines) {
-  const goods = lines.filter(line => !lineOf(order, line.line_id)?.gift_card);
+  const goods = withoutGiftCards(order, lines);
   return goods.length ? goods : lines;
 }

@@ -3,7 +3,7 @@
 
 import { isTemporary, send, useResource } from '../../lib/api.js';
 import { money } from '../../lib/format.js';
-import { chosenLines, isToNewCard, unitsOf } from '../../lib/fulfilment.js';
+import { chosenLines, isToNewCard, unitsOf, withoutGiftCards } from '../../lib/fulfilment.js';
 import { comma, t } from '../../lib/i18n.js';
 import { hasOpenCase, lineOf } from '../../lib/orders.js';
 import { isManual } from '../../lib/payments.js';
@@ -178,7 +178,7 @@ function Scope({ order, rest, draft: { values, field, set } }) {
 
 /** @param {{ of: Refund, order: Order }} props */
 function Outcome({ of: refund, order }) {
-  const goods = refund.lines.filter(line => !lineOf(order, line.line_id)?.gift_card);
+  const goods = withoutGiftCards(order, refund.lines);
   // A refund takes unshipped units first.
   const n =
     order.fulfilment_status === 'UNFULFILLED'
