@@ -9,6 +9,7 @@ use agora_domain::{
     buyers::Customer,
     document::DocumentBody,
     id::PrefixedId,
+    order::PaymentMethod,
     pricing::RuleSet,
 };
 use agora_storage::Result;
@@ -75,8 +76,8 @@ impl ReadView {
             sums.amount.minor += minor.max(0);
 
             if settings.debts_set_off && minor > 0 {
-                let own_refund_minor =
-                    if self.buying_agent(first)? == Some(level.agent) { case.amount.minor } else { 0 };
+                let is_buyer = self.buying_agent(first)? == Some(level.agent);
+                let own_refund_minor = if is_buyer { set_off_max_minor(id, case, orders, &settings) } else { 0 };
                 minor -= (own_refund_minor + self.withdrawn_in_wallet_minor(&balance)? - balance.owed_minor).max(0);
             }
             sums.unrecoverable.minor += minor.max(0);
@@ -112,4 +113,15 @@ impl ReadView {
         }
         Ok(withdrawn_minor.clamp(0, available_minor))
     }
+}
+
+/// Returns the most that the refunds of the case `id` can keep for a debt of their buyer.
+/// Nothing is kept from the money of a gift card, or from test money.
+fn set_off_max_minor(id: Uid, case: &Aftersale, orders: &[Arc<Order>], settings: &AgentSettings) -> i64 {
+    let paybacks = case.paybacks(id, orders).unwrap_or_default();
+    let counted = paybacks.iter().filter(|payback| !payback.order.is_test() || settings.withdrawals.is_mock_only());
+    let payouts = counted.filter_map(|payback| payback.refund(id)).flat_map(|refund| refund.payouts);
+
+    let reachable = payouts.filter(|payout| payout.method == PaymentMethod::Balance || !payout.is_immediate());
+    reachable.map(|payout| payout.amount.minor).sum()
 }

@@ -36,6 +36,13 @@ pub struct Payback {
     pub amount_minor: i64,
 }
 
+impl Payback {
+    /// Returns the refund to the order's payments, without stock.
+    pub fn refund(&self, id: Uid) -> Option<OrderRefund> {
+        self.order.refund_to_receipts(id, self.scope.as_ref()?).ok()
+    }
+}
+
 /// Follows a line through the earlier orders. Returns the hold of each exchange, and the position of
 /// the line in it.
 fn origins(orders: &[Arc<Order>], line_id: u32) -> impl Iterator<Item = (&CaseHold, usize)> {
@@ -236,11 +243,9 @@ impl Aftersale {
         self.lines.iter().filter(move |line| self.shipped && !self.kind.needs_goods() && line.is_gift(orders))
     }
 
-    /// Returns the refund of the first order of the purchase with which the case `id` is settled, without payouts.
+    /// Returns the refund of the first order of the purchase with which the case `id` is settled.
     pub fn first_refund(&self, id: Uid, orders: &[Arc<Order>]) -> Option<OrderRefund> {
-        let first = self.paybacks(id, orders).ok()?.into_iter().find(|payback| payback.order.replaces().is_none())?;
-        let shares = first.order.refund_shares(first.scope.as_ref()?).ok()?;
-        Some(OrderRefund { id, shares, payouts: Vec::new(), units: Vec::new() })
+        self.paybacks(id, orders).ok()?.iter().find(|payback| payback.order.replaces().is_none())?.refund(id)
     }
 
     /// Returns the money for each line. An exchange pays only for a lower price.

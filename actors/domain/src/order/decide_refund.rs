@@ -38,6 +38,11 @@ impl Order {
         self.plan(request, policies).map(|(refund, _)| refund)
     }
 
+    /// Returns a refund to the original payments, without stock.
+    pub(crate) fn refund_to_receipts(&self, id: Uid, scope: &RefundScope) -> Result<OrderRefund, CodedRefusal> {
+        Ok(with_payouts(self, id, self.refund_shares(scope)?))
+    }
+
     fn plan(&self, request: &RefundOrder, policies: &SkuPolicies) -> Result<PlannedRefund, CodedRefusal> {
         let with_case = request.hold.as_ref().map(|hold| self.with_case(hold)).transpose()?;
         let order = with_case.as_ref().unwrap_or(self);
@@ -63,7 +68,7 @@ impl Order {
         if self.requested_refund() != Some(request.id) {
             check_no_request(self)?;
         }
-        let mut refund = from_receipts(self, request.id, &request.scope)?;
+        let mut refund = self.refund_to_receipts(request.id, &request.scope)?;
         let is_last = self.is_ended_by(&refund);
         self.check_no_open_case(|_| is_last && request.hold.is_none())?;
         if !is_last && self.refunds().count() + 1 >= REFUNDS_MAX {
@@ -123,7 +128,7 @@ pub(super) fn reject(order: &Order, refund: Uid) -> OrderDecision {
 
 /// Cancels an order by a refund of all that is left, which needs no approval.
 pub(super) fn refund_rest(order: &Order, id: Uid, cause: Cause, reason: &str) -> OrderDecision {
-    record(order, (from_receipts(order, id, &RefundScope::Rest)?, None), cause, reason)
+    record(order, (order.refund_to_receipts(id, &RefundScope::Rest)?, None), cause, reason)
 }
 
 /// Returns money that has arrived for units which a reduction has removed. It needs no approval.
@@ -168,11 +173,6 @@ fn check_way(paid_by: PaymentMethod, by: PaymentMethod) -> Result<(), CodedRefus
         detail,
         &json!({"provider": by, "payment_methods": [paid_by]}),
     ))
-}
-
-/// Returns a refund to the original payments, without stock.
-fn from_receipts(order: &Order, id: Uid, scope: &RefundScope) -> Result<OrderRefund, CodedRefusal> {
-    Ok(with_payouts(order, id, order.refund_shares(scope)?))
 }
 
 fn with_payouts(order: &Order, id: Uid, shares: RefundShares) -> OrderRefund {

@@ -10,7 +10,7 @@ pub(super) struct OwnTrade {
     /// The agent's, with 1,000.00 in the wallet.
     pub(super) account: String,
     /// A SKU with the prices of tea.
-    twin: String,
+    pub(super) twin: String,
     list: String,
 }
 
@@ -58,7 +58,7 @@ impl Trade {
         self.bench.send(get(&format!("/api/v2/{path}")).header("consistency", "leader")).await.expect(200)
     }
 
-    async fn inspect(&self, case: &str) -> Value {
+    pub(super) async fn inspect(&self, case: &str) -> Value {
         self.act(&format!("{case}/approve"), json!({})).await;
         self.act(&format!("{case}/receive"), json!({})).await;
         self.act(&format!("{case}/inspect"), json!({"disposition": "GOOD"})).await

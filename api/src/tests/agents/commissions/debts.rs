@@ -126,6 +126,51 @@ async fn a_withdrawn_credit_is_kept_from_the_agents_refund_to_the_wallet() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_case_knows_that_no_debt_is_kept_from_the_money_of_a_gift_card() {
+    let own = OwnTrade::start().await;
+    let trade = &own.trade;
+    trade.set_off_debts().await;
+    let card = trade.create("gift-cards", json!({"amount": money(9_500)})).await;
+    let number = trade.place(json!({"user_id": own.account, "payment_provider": "gift_card"})).await;
+    trade.step(&number, "gift-cards", json!({"code": card["code"]})).await;
+    trade.step(&number, "pay", json!({"provider": "balance"})).await;
+    complete(&trade.bench, &number).await;
+    trade.pay_out(&number, "bank_transfer").await;
+
+    let case = trade.open_case(&number, "RETURN_REFUND", one_unit()).await;
+    let expected = json!({"commission_paid_out": money(2_000), "commission_unrecoverable": money(1_500)});
+    check_fields(&trade.read(&case).await, expected);
+    trade.take_back(&case).await;
+    assert_eq!(trade.read("reports/losses").await["agent_debts"], json!([{"agents": 1, "owed": money(1_500)}]));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_surcharge_that_returns_to_a_gift_card_pays_no_debt() {
+    let own = OwnTrade::start().await;
+    let trade = &own.trade;
+    trade.set_off_debts().await;
+    let card = json!({"code": trade.create("gift-cards", json!({"amount": money(20_000)})).await["code"]});
+    let number = trade.place(json!({"user_id": own.account, "payment_provider": "gift_card"})).await;
+    trade.step(&number, "gift-cards", card.clone()).await;
+    complete(&trade.bench, &number).await;
+    trade.pay_out(&number, "bank_transfer").await;
+
+    let dearer = ask(Method::PATCH, &format!("/api/v2/skus/{}", own.twin)).json(&json!({"price": money(5_500)}));
+    trade.bench.write(dearer.header("if-match", "*")).await.expect(200);
+    let line = json!({"line_id": 1, "quantity": 1, "exchange_sku_id": own.twin});
+    let exchange = trade.open_case(&number, "EXCHANGE", line).await;
+    let replacement = text(&trade.inspect(&exchange).await["replacement_order_no"]);
+    trade.step(&replacement, "gift-cards", card).await;
+    trade.act(&format!("{exchange}/ship-replacement"), json!({"carrier": "manual"})).await;
+
+    let case = trade.open_case(&replacement, "RETURN_REFUND", one_unit()).await;
+    let expected = json!({"amount": money(5_500), "commission_unrecoverable": money(2_000)});
+    check_fields(&trade.read(&case).await, expected);
+    trade.take_back(&case).await;
+    assert_eq!(trade.read("reports/losses").await["agent_debts"], json!([{"agents": 1, "owed": money(2_000)}]));
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_provider_returns_the_agents_payment_less_the_debt() {
     let own = OwnTrade::start().await;
     let trade = &own.trade;
