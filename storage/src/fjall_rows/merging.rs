@@ -107,7 +107,7 @@ mod tests {
         let index = rows.handles.read().index.keyspace.clone();
         let mut flush = 0;
         let mut throttles = 0;
-        // The worker's timing decides when it is first seen behind. It gets further behind with each level.
+        // Timing decides when the worker is first seen behind. Each level sets it further back.
         while throttles < 3 {
             flush += 1;
             assert!(flush < 300, "the worker alone kept up");

@@ -37,7 +37,7 @@ pub struct GiftCard {
     pub amount: Money,
     /// The last four characters of the code. Empty for a moment after a sale or a refund.
     pub last_characters: String,
-    /// The last four characters of the code that an import has replaced. The holder may still name them.
+    /// The last four characters of the code that an import has replaced, which the holder knows.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub former_characters: Option<String>,
     /// A keyed hash, by which a code finds its card.
