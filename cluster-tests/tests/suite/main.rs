@@ -33,4 +33,9 @@ mod standby;
 mod upgrade;
 mod webhooks;
 
-const BINARY: &str = env!("CARGO_BIN_EXE_agora-test-node");
+/// The node under test. `AGORA_TEST_NODE` is the absolute path of another one, such as the release
+/// build. `cargo test --release` would compile everything again, because tests must unwind.
+const BINARY: &str = match option_env!("AGORA_TEST_NODE") {
+    Some(path) => path,
+    None => env!("CARGO_BIN_EXE_agora-test-node"),
+};
