@@ -9,7 +9,7 @@ use agora_domain::{
     buyers::Customer,
     document::DocumentBody,
     id::PrefixedId,
-    order::PaymentMethod,
+    order::OrderPayout,
     pricing::RuleSet,
 };
 use agora_storage::Result;
@@ -116,12 +116,9 @@ impl ReadView {
 }
 
 /// Returns the most that the refunds of the case `id` can keep for a debt of their buyer.
-/// Nothing is kept from the money of a gift card, or from test money.
 fn set_off_max_minor(id: Uid, case: &Aftersale, orders: &[Arc<Order>], settings: &AgentSettings) -> i64 {
     let paybacks = case.paybacks(id, orders).unwrap_or_default();
-    let counted = paybacks.iter().filter(|payback| !payback.order.is_test() || settings.withdrawals.is_mock_only());
+    let counted = paybacks.iter().filter(|payback| settings.counts_money_of(&payback.order));
     let payouts = counted.filter_map(|payback| payback.refund(id)).flat_map(|refund| refund.payouts);
-
-    let reachable = payouts.filter(|payout| payout.method == PaymentMethod::Balance || !payout.is_immediate());
-    reachable.map(|payout| payout.amount.minor).sum()
+    payouts.filter(OrderPayout::can_pay_debt).map(|payout| payout.amount.minor).sum()
 }

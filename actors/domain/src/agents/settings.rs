@@ -3,11 +3,12 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::WithdrawalRules;
+use super::{WithdrawalChannel, WithdrawalRules};
 use crate::{
     document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction, TERMS_LEVEL},
     form,
     json_text::is_default,
+    order::Order,
     people::{AuditTopic, Permission},
 };
 
@@ -37,6 +38,13 @@ pub struct AgentSettings {
     #[serde(skip_serializing_if = "is_default")]
     #[schemars(range(min = 1, max = 10_000))]
     pub unpaid_restocks_max_bps: Option<u32>,
+}
+
+impl AgentSettings {
+    /// Whether an order's money may raise an agent's balance. Test money must never become real.
+    pub fn counts_money_of(&self, order: &Order) -> bool {
+        !order.is_test() || self.withdrawals.channels == [WithdrawalChannel::Mock]
+    }
 }
 
 impl DocumentBody for AgentSettings {

@@ -113,11 +113,6 @@ impl Default for WithdrawalRules {
 }
 
 impl WithdrawalRules {
-    /// Whether `mock` is the only channel. Only then do orders that were paid with `mock` earn commission.
-    pub fn is_mock_only(&self) -> bool {
-        self.channels == [WithdrawalChannel::Mock]
-    }
-
     pub fn fee(&self, amount: Money) -> Money {
         Money::new((i128::from(amount.minor) * i128::from(self.fee_bps) / 10_000) as i64, amount.currency)
     }

@@ -160,6 +160,11 @@ impl OrderPayout {
             (PaymentMethod::Balance | PaymentMethod::GiftCard, _) | (PaymentMethod::Mock, None)
         )
     }
+
+    /// Whether the shop can keep it for a debt of the buyer. A gift card always gets its money.
+    pub fn can_pay_debt(&self) -> bool {
+        self.method == PaymentMethod::Balance || !self.is_immediate()
+    }
 }
 
 /// The confirmation that a payout has reached the buyer.

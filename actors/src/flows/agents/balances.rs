@@ -9,7 +9,7 @@
 //! No function waits. If another transaction is changing the balance, the request begins again.
 
 use agora_domain::{
-    Change, Currency, DocumentEvent, Money, Order, OrderId, Rejection, Uid,
+    Change, Currency, DocumentEvent, Money, OrderId, Rejection, Uid,
     agents::{AgentBalance, BalanceCause, BalanceEntry, BalanceSource},
     document::{DocumentBody, DocumentOperation, DocumentRequest, state::parse_body},
     ledger::{LedgerAccount, Leg},
@@ -150,9 +150,4 @@ impl BalanceBooking {
         decided.legs.extend(self.legs);
         Ok(())
     }
-}
-
-/// Test money must never become real money.
-pub(super) fn may_earn(checkout: &Checkout<'_>, order: &Order) -> FlowResult<bool> {
-    Ok(!order.is_test() || checkout.applied_rules()?.agents.withdrawals.is_mock_only())
 }

@@ -20,10 +20,7 @@ use agora_domain::{
     transaction::Outcome,
 };
 
-use super::{
-    balances::{self, may_earn},
-    debts,
-};
+use super::{balances, debts};
 use crate::{
     checkout::{Checkout, Decided, FlowResult},
     flows::{
@@ -54,7 +51,7 @@ pub(super) async fn follow_order(
     decided: &mut Decided,
 ) -> FlowResult<()> {
     let is_payment = !before.is_paid();
-    if is_payment && !may_earn(checkout, after)? {
+    if is_payment && !checkout.applied_rules()?.agents.counts_money_of(after) {
         return Ok(());
     }
     for level in after.commissions() {
@@ -147,7 +144,7 @@ async fn process_due(
         return Err(refuse(checkout, CodedRefusal::not_found("deadline", &at_ms.to_string())));
     }
     let order = Box::pin(add_step(checkout, commission.order_id, OrderCommand::Use, decided)).await?.before;
-    if !may_earn(checkout, &order)? {
+    if !checkout.applied_rules()?.agents.counts_money_of(&order) {
         commission.voided = true;
     } else if let Some(later_ms) = postponed_ms(checkout, &order, checkout.now_ms.max(at_ms), decided).await? {
         commission.release_at = Some(Timestamp::clamped(later_ms));

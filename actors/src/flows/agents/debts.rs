@@ -11,11 +11,11 @@ use agora_domain::{
     agents::{Agent, AgentBalance, BalanceCause, BalanceSource},
     id::PrefixedId,
     ledger::{LedgerAccount, Leg},
-    order::PaymentMethod,
+    order::{OrderRefund, PaymentMethod},
     payments::{Refund, RefundAction, RefundCause},
 };
 
-use super::balances::{BalanceBooking, may_earn};
+use super::balances::BalanceBooking;
 use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt},
     flows::{document_grants::failed, documents, wallets::change_account},
@@ -33,9 +33,9 @@ pub(super) async fn set_off(
     }
 
     for (before, after) in orders {
-        let granted: Vec<Uid> = after.refunds().skip(before.refunds().count()).map(|refund| refund.id).collect();
-        for id in granted {
-            from_refund(checkout, after, id, decided).await?;
+        let granted: Vec<&OrderRefund> = after.refunds().skip(before.refunds().count()).collect();
+        for refund in granted {
+            from_refund(checkout, after, refund, decided).await?;
         }
     }
 
@@ -47,20 +47,24 @@ pub(super) async fn set_off(
     Ok(())
 }
 
-async fn from_refund(checkout: &Checkout<'_>, order: &Order, id: Uid, decided: &mut Decided) -> FlowResult<()> {
+async fn from_refund(
+    checkout: &Checkout<'_>,
+    order: &Order,
+    granted: &OrderRefund,
+    decided: &mut Decided,
+) -> FlowResult<()> {
     let Some(agent) = ReadView::of(checkout.rows.as_ref())?.buying_agent(order)? else { return Ok(()) };
-    let written = documents::all_written::<Refund>(decided)?.into_iter().find(|(written, _)| *written == id);
-    let Some((_, mut refund)) = written else { return Ok(()) };
+    let written = documents::all_written::<Refund>(decided)?.into_iter().find(|(written, _)| *written == granted.id);
+    let Some((id, mut refund)) = written else { return Ok(()) };
     let is_paid_by_shop = matches!(refund.cause, RefundCause::Request | RefundCause::Cancellation);
     let mut booking = BalanceBooking::open(checkout, agent, order.total.currency, decided)?;
-    if booking.balance.owed_minor == 0 || !is_paid_by_shop || !may_earn(checkout, order)? {
+    if booking.balance.owed_minor == 0 || !is_paid_by_shop || !checkout.applied_rules()?.agents.counts_money_of(order) {
         return Ok(());
     }
 
-    for payout in &mut refund.payouts {
+    for (payout, _) in refund.payouts.iter_mut().zip(&granted.payouts).filter(|(_, one)| one.can_pay_debt()) {
         let account = match payout.provider {
             PaymentMethod::Balance => LedgerAccount::Wallet(order.account),
-            _ if payout.has_succeeded() => continue,
             _ => LedgerAccount::RefundClearing,
         };
         let amount = payout.set_off_debt(booking.balance.owed_minor);

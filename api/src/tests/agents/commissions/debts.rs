@@ -191,6 +191,27 @@ async fn a_provider_returns_the_agents_payment_less_the_debt() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn test_money_pays_no_debt_once_withdrawals_are_real() {
+    let own = OwnTrade::start().await;
+    let trade = &own.trade;
+    trade.set_off_debts().await;
+    pay_out_by(&trade.bench, "mock").await;
+    let number = trade.place(json!({"user_id": own.account})).await;
+    trade.create("payments?wait=30s", json!({"order_no": number, "provider": "mock"})).await;
+    trade.bench.until(&format!("/api/v2/orders/{number}"), |order| order["status"] == "PAID").await;
+    complete(&trade.bench, &number).await;
+    trade.pay_out(&number, "mock").await;
+
+    let case = trade.open_case(&number, "RETURN_REFUND", one_unit()).await;
+    assert_eq!(trade.read(&case).await["commission_unrecoverable"], money(0));
+    pay_out_by(&trade.bench, "bank_transfer").await;
+    assert_eq!(trade.read(&case).await["commission_unrecoverable"], money(2_000));
+
+    trade.take_back(&case).await;
+    assert_eq!(balance(&trade.bench, &trade.agent).await, [0, 2_000]);
+}
+
+#[tokio::test(start_paused = true)]
 async fn an_earlier_debt_is_set_off_when_the_refund_of_a_transfer_is_approved() {
     let own = OwnTrade::start().await;
     let trade = &own.trade;
