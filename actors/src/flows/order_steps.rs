@@ -163,7 +163,11 @@ pub(super) async fn add_step(
     if checkout.journal.feature_level() < TERMS_LEVEL {
         check_not_closed_unshipped(&before, &events)?;
     } else if !may_be_chargeback {
-        events = before.with_added_steps(events);
+        // The mark that ends a provider's report adds what its other steps have left out.
+        let reads_refunds = !is_by_provider && !before.reversals().is_empty();
+        let chargebacks =
+            if reads_refunds { ReadView::of(checkout.rows.as_ref())?.chargebacks(&before)? } else { Vec::new() };
+        events = before.with_added_steps(events, &chargebacks);
     }
     let mut step = OrderStep { after: Arc::clone(&before), before, coupons_returned: Vec::new() };
     for event in events {

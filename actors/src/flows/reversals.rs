@@ -163,7 +163,7 @@ async fn refund_order(checkout: &Checkout<'_>, booking: &mut ReversalBooking, de
     booking.reversal.refund_id = Some(id.into());
     booking.reversal.refund_nos.extend(refund.payouts.iter().map(|payout| payout.refund_no.clone()));
     if let Some(unsold) = step.after.unsold_by(id) {
-        booking.reverse_sale(&step.after, unsold, &mut decided.legs);
+        booking.reverse_sale(&step.after, &unsold, &mut decided.legs);
     }
     create(checkout, id, &refund, decided).await
 }

@@ -94,7 +94,7 @@ pub fn record(shop: &mut Recorder) {
 
     let payout = OrderPayout { receipt: 1, payment: None, method: PaymentMethod::BankTransfer, amount: cny(7) };
     let refund = OrderRefund { id: Uid(88), shares: shares(0, 7, 0), payouts: vec![payout], units: Vec::new() };
-    step(shop, id, Paid, &[Part::Refund(Arc::new(refund)), Part::Unsold(Arc::new(shares(0, 7, 0)))]);
+    step(shop, id, Paid, &[Part::Refund(Arc::new(refund)), Part::Unsold(Uid(88), Arc::new(shares(0, 7, 0)))]);
     step(shop, id, Paid, &[Part::TaxCorrection(Arc::new(shares(0, 0, 3))), bill(Rounding::HalfEven, None), tax()]);
 
     let field = |kind| OwnField::new(FieldOwner::Line, "engraving", kind, FieldAccess::Buyer);

@@ -42,10 +42,14 @@ fn gross_minor(lines: &[InvoiceLine]) -> i64 {
 }
 
 /// Returns the position of the step after which nothing is left to ship. That can also be a lost dispute
-/// between two parcels.
+/// between two parcels, or a step of the same entry that takes cancelled units out of the sale.
 fn end_of_shipping(order: &Order) -> Option<usize> {
     let next = order.steps.iter().rposition(|step| step.status.holds_stock())? + 1;
-    (next < order.steps.len()).then_some(next)
+    let index = order.steps.get(next)?.index;
+
+    let unsold = order.parts.iter().filter(|(_, part)| matches!(part, Part::Unsold(..)));
+    let positions = unsold.map(|(step, _)| *step as usize - 1).filter(|at| order.steps[*at].index == index);
+    Some(positions.fold(next, usize::max))
 }
 
 fn supplied_ms(order: &Order) -> Option<i64> {

@@ -195,7 +195,7 @@ impl Order {
     pub(super) fn check_refunds(&self, to: OrderStatus, parts: &[Part]) -> Result<(), Impossible> {
         let ends_sale = to.is_cancelled() && !self.status().is_cancelled();
         let is_possible = match parts {
-            [Part::Refund(refund)] | [Part::Refund(refund), Part::Withdrawn(_) | Part::Unsold(_)] => {
+            [Part::Refund(refund)] | [Part::Refund(refund), Part::Withdrawn(_) | Part::Unsold(..)] => {
                 self.has_money_for(refund)
                     && self.has_lines_for(&refund.shares)
                     && ends_sale == self.is_ended_by(refund)

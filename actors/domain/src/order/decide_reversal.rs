@@ -12,7 +12,7 @@ use super::{
     event::OrderEvent,
     parts::Part,
     payment::{OrderPayout, OrderRefund, ReversalMark},
-    refund_shares::{LineShare, RefundScope, RefundShares, Share},
+    refund_shares::RefundScope,
     state::Order,
     status::{Cause, OrderStatus},
 };
@@ -20,7 +20,6 @@ use crate::{
     document::{CodedRefusal, RefusalCode},
     id::Uid,
     money::Money,
-    pricing::share_of_units,
 };
 
 impl Order {
@@ -94,35 +93,6 @@ impl Order {
         recorded.is_some_and(|(step, _)| self.was_shipped_by(*step))
     }
 
-    /// Returns the part of the order's newest refund, a chargeback, that is for unshipped goods. After the first
-    /// parcel, these count only if it has ended the order, because they can otherwise still follow.
-    fn unshipped_shares(&self, chargeback: &OrderRefund) -> Option<RefundShares> {
-        if !self.was_shipped() {
-            return self.is_paid().then(|| chargeback.shares.clone());
-        }
-
-        let progress = self.line_progress();
-        let mut lines = Vec::new();
-        for line in &chargeback.shares.lines {
-            let units = progress[line.line_id as usize - 1];
-            if units.unshipped > 0 && self.status().is_cancelled() {
-                let part = |minor: i64| share_of_units(minor, units.unshipped, units.unshipped + units.kept);
-                let share =
-                    Share { amount_minor: part(line.share.amount_minor), tax_minor: part(line.share.tax_minor) };
-                lines.push(LineShare { share, ..*line });
-            }
-        }
-        (!lines.is_empty()).then(|| RefundShares { lines, ..RefundShares::default() })
-    }
-
-    /// Returns the part of the sale that a chargeback has reversed. None did before feature level 9.
-    pub fn unsold_by(&self, chargeback: Uid) -> Option<&RefundShares> {
-        self.parts.windows(2).find_map(|pair| match pair {
-            [(_, Part::Refund(refund)), (_, Part::Unsold(shares))] if refund.id == chargeback => Some(shares.as_ref()),
-            _ => None,
-        })
-    }
-
     fn plan_reversal(&self, id: Uid, payment: Uid, amount_minor: i64) -> Option<OrderRefund> {
         let left = self.receipts_left().into_iter().find(|left| left.payment == Some(payment))?;
         let minor = amount_minor.min(left.amount.minor).min(self.refundable_minor());
@@ -136,7 +106,11 @@ impl Order {
             }
             // A deposit is only returned as a whole.
             _ if !self.is_paid() => return None,
-            part => self.refundable().of_amount(money(part.min(self.free_minor())), self.card_money_minor()).ok()?,
+            part => {
+                let amount = money(part.min(self.free_minor()));
+                let spread = self.refundable().of_amount(amount, self.card_money_minor()).ok()?;
+                self.still_lost(amount.minor).unwrap_or(spread)
+            }
         };
         let payouts = vec![OrderPayout { amount: money(shares.amount_minor()), ..left }];
         Some(OrderRefund { id, shares, payouts, units: Vec::new() })
@@ -153,9 +127,9 @@ pub(super) fn reverse(order: &Order, id: Uid, payment: Uid, amount_minor: i64, r
     let Some(refund) = order.plan_reversal(id, payment, amount_minor) else { return NO_CHANGE };
     let mut events = record(order, (refund.clone(), None), Cause::Request, "")?;
 
-    let unsold = if records_unsold { advanced(order, &events)?.unshipped_shares(&refund) } else { None };
+    let unsold = if records_unsold { advanced(order, &events)?.missing_unsold(&refund) } else { None };
     if let Some(OrderEvent::Stepped { parts, .. }) = events.first_mut() {
-        parts.extend(unsold.map(Arc::new).map(Part::Unsold));
+        parts.extend(unsold);
     }
     Ok(events)
 }

@@ -21,7 +21,7 @@ impl Order {
             [Part::Parcel(parcel)] | [Part::Parcel(parcel), Part::Overtimes(_)] => self.can_send(parcel, to),
             [Part::ParcelDelivered(id)] => keeps_status && self.parcels().any(|parcel| parcel.shipment == *id),
             [Part::Case(hold)] => keeps_status && self.check_case(hold).is_ok(),
-            [Part::Refund(refund)] | [Part::Refund(refund), Part::Unsold(_)] => {
+            [Part::Refund(refund)] | [Part::Refund(refund), Part::Unsold(..)] => {
                 self.check_free(&refund.lines(), self.was_shipped(), None).is_ok() && self.can_refund_into(to)
             }
             [Part::Refund(refund), Part::Withdrawn(withdrawn)] => {

@@ -66,6 +66,7 @@ mod tax_correction;
 mod taxes;
 mod terms_dates;
 mod unpaid;
+mod unsold;
 mod used_limits;
 mod won_dispute;
 

@@ -263,8 +263,9 @@ pub enum Part {
     AddsTo(OrderId),
     /// An order that [`Self::AddsTo`] this one.
     Addition(OrderId),
-    /// Follows the refund of a lost dispute, with its part for unshipped goods. That part is no sale any more.
-    Unsold(Arc<RefundShares>),
+    /// A part of a chargeback that is for goods which never leave, and so is no sale any more.
+    /// Follows that refund, or has a step of its own if the goods are cancelled later.
+    Unsold(Uid, Arc<RefundShares>),
     /// Follows a bill that was calculated with a tax policy.
     Tax(Arc<OrderTax>),
     /// The promise to the buyer. Follows the pictures of the lines for which it was made.

@@ -63,9 +63,12 @@ impl Order {
             deduct(&mut kept, shares);
         }
 
-        let mut after_parcels = self.refunds().filter(|refund| leaves_sale(refund.id));
-        if let Some(unsold) = after_parcels.find_map(|refund| self.unsold_by(refund.id)) {
-            deduct(&mut kept, unsold);
+        let after_parcels = self.refunds().filter(|refund| leaves_sale(refund.id));
+        let unsold = Vec::from_iter(after_parcels.filter_map(|refund| self.unsold_by(refund.id)));
+        for shares in &unsold {
+            deduct(&mut kept, shares);
+        }
+        if !unsold.is_empty() && self.status().is_cancelled() {
             for (line, units) in kept.lines.iter_mut().zip(self.line_progress()) {
                 line.quantity -= units.unshipped;
             }
@@ -280,6 +283,17 @@ impl<'a> Refundable<'a> {
         let cards_minor = self.order.for_cards_minor(&free);
         let uncovered_minor = amount.minor - (left.minor - cards_minor - spared_minor);
         Ok(self.without_units(&free, amount.minor, uncovered_minor.clamp(0, cards_minor.min(amount.minor))))
+    }
+
+    /// Returns an amount in the proportions of `model`, or `None` if its lines have too little.
+    pub(super) fn spread_like(&self, model: &RefundShares, minor: i64) -> Option<RefundShares> {
+        let whole = i128::from(model.gross_minor().max(1));
+        let rounded_up =
+            |share: Share| ((i128::from(share.amount_minor) * i128::from(minor) + whole - 1) / whole) as i64;
+        let of_line = |id: u32| model.lines.iter().find(|one| one.line_id == id).map_or(0, |one| rounded_up(one.share));
+
+        let room = self.money_of(of_line, rounded_up(model.shipping));
+        (room.gross_minor() >= minor).then(|| self.without_units(&room, minor, 0))
     }
 
     fn exceeded(&self, detail: String) -> CodedRefusal {

@@ -37,7 +37,7 @@ impl SaleBooking {
         let part = after.parts_of(before.steps.len() + 1).next();
         let unsold = part.and_then(Part::as_refund).and_then(|refund| after.unsold_by(refund.id));
         if is_chargeback && before.was_shipped() {
-            return Self { returned: unsold.cloned(), ..Self::default() };
+            return Self { returned: unsold, ..Self::default() };
         }
 
         let keeps_revenue = is_chargeback && unsold.is_none();
@@ -45,13 +45,13 @@ impl SaleBooking {
         let returned = match part {
             Some(Part::RefundUndone(refund)) => {
                 let tax = (!before.was_shipped_before(refund.id)).then(|| only_tax(&refund.shares));
-                before.unsold_by(refund.id).or(tax.as_ref()).map(negated)
+                before.unsold_by(refund.id).or(tax).as_ref().map(negated)
             }
             _ if !before.is_paid() => None,
             Some(Part::Refund(refund)) if keeps_revenue => Some(only_tax(&refund.shares)),
             Some(Part::Refund(refund)) => Some(refund.shares.clone()),
             Some(Part::TaxCorrection(_)) => Some(corrected_tax(before, after)),
-            Some(Part::KeptDeposit(shares)) => Some(shares.as_ref().clone()),
+            Some(Part::KeptDeposit(shares) | Part::Unsold(_, shares)) => Some(shares.as_ref().clone()),
             _ => (after.status().is_cancelled() && !before.status().is_cancelled()).then(|| charged_shares(after)),
         };
         let withheld_in = |shares: Option<&RefundShares>| shares.map_or(0, |shares| shares.withheld_minor);

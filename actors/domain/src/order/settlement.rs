@@ -68,6 +68,10 @@ impl Settlement {
                 LedgerAccount::ForfeitedDeposits,
                 Money::new(shares.amount_minor(), after.total.currency),
             );
+        } else if let Some(Part::Unsold(_, shares)) = part {
+            let amount = Money::new(shares.amount_minor(), after.total.currency);
+            settlement.reverse_sale(after, shares);
+            settlement.credit(after, LedgerAccount::Chargebacks, amount);
         } else if let Some(Part::Refund(refund)) = part {
             settlement.refund(after, refund);
         } else if let Some(Part::PaidOut(paid)) = part

@@ -287,7 +287,7 @@ impl Order {
             | Part::RefundRejected(_)
             | Part::Refund(_)
             | Part::RefundUndone(_)
-            | Part::Unsold(_)
+            | Part::Unsold(..)
             | Part::GiftCardLines(_)
             | Part::PaidByCard(_)
             | Part::TaxCorrection(_)

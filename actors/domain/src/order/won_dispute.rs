@@ -94,7 +94,7 @@ impl Order {
     }
 
     /// Returns the units of a line that are left of those over which the chargeback at `at` was spread.
-    fn charged_units(&self, line_id: u32, at: usize) -> u32 {
+    pub(super) fn charged_units(&self, line_id: u32, at: usize) -> u32 {
         let is_earlier = |hold: &&CaseHold| !hold.is_open && self.settled_at(hold.case).is_some_and(|since| since < at);
         let settled = self.holds().into_iter().filter(is_earlier).flat_map(|hold| &hold.lines);
         let settled: u32 = settled.filter(|units| units.line_id == line_id).map(|units| units.quantity).sum();
@@ -140,9 +140,14 @@ impl Order {
 
     /// Returns the position of the chargeback that the one at `at` has replaced after a partial win.
     /// Every report ends with a mark, so only its own holds and refunds directly follow an undoing.
-    fn replaced_position(&self, at: usize) -> Option<usize> {
+    pub(super) fn replaced_position(&self, at: usize) -> Option<usize> {
         let (_, part) = self.parts[..at].iter().rfind(|(_, part)| !matches!(part, Part::Refund(_) | Part::Case(_)))?;
         if let Part::RefundUndone(undone) = part { self.position_of(undone.id) } else { None }
+    }
+
+    /// Returns the position of a chargeback before any partial win.
+    pub(super) fn first_position_of(&self, refund: Uid) -> Option<usize> {
+        successors(self.position_of(refund), |at| self.replaced_position(*at)).last()
     }
 
     fn position_of(&self, refund: Uid) -> Option<usize> {
@@ -150,7 +155,7 @@ impl Order {
     }
 
     /// Returns the order after the step that has added a part.
-    fn at_part(&self, at: usize) -> Self {
+    pub(super) fn at_part(&self, at: usize) -> Self {
         self.clone().at_version(self.parts[at].0.into())
     }
 }
@@ -169,7 +174,7 @@ struct Win<'a> {
 impl<'a> Win<'a> {
     fn of(order: &'a Order, refund: Uid, lost_minor: i64) -> Option<Self> {
         let at = order.position_of(refund)?;
-        let first_at = successors(Some(at), |at| order.replaced_position(*at)).last()?;
+        let first_at = order.first_position_of(refund)?;
         let (last, first) = (order.parts[at].1.as_refund()?, order.parts[first_at].1.as_refund()?);
         Some(Self { order, first, first_at, lost_minor: [last.amount_minor(), lost_minor] })
     }

@@ -313,7 +313,7 @@ impl PaymentBooks<'_> {
         booking.lost_minor = lost_minor;
         (booking.undone, booking.undone_minor) = (Some(refund.id), refund.amount_minor());
         if let Some(unsold) = self.order.unsold_by(refund.id) {
-            booking.legs.extend(unsold_legs(unsold, self.payment.currency).map(Leg::reversed));
+            booking.legs.extend(unsold_legs(&unsold, self.payment.currency).map(Leg::reversed));
         } else if !self.order.was_shipped_before(refund.id) {
             let tax = Money::new(refund.shares.tax_minor(), self.payment.currency);
             booking.legs.extend(ledger::transfer(LedgerAccount::Chargebacks, LedgerAccount::TaxPayable, tax));

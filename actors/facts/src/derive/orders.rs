@@ -153,6 +153,7 @@ fn may_have_rows(event: &OrderEvent, version: u64) -> bool {
                 | Part::Reduction(_)
                 | Part::Refund(_)
                 | Part::RefundUndone(_)
+                | Part::Unsold(..)
                 | Part::KeptDeposit(_)
                 | Part::PromotionTerms(_)
                 | Part::TaxCorrection(_)

@@ -8,6 +8,7 @@ use agora_domain::{
 };
 
 use super::*;
+use crate::tests::rules::check_fields;
 
 impl Seller {
     async fn invoicing(issue_when: &str) -> Self {
@@ -31,6 +32,29 @@ impl Seller {
         let (no, path) = self.pay_disputable().await;
         self.step(&no, "ship", json!({})).await;
         (no, path)
+    }
+
+    async fn ship_one_book(&self, no: &str) {
+        let parcel = json!({"order_no": no, "carrier": "manual", "lines": [{"line_id": 1, "quantity": 1}]});
+        self.bench.write(post("/api/v2/shipments", parcel)).await.expect(201);
+    }
+
+    /// Returns the amount of the invoice that would be due on shipment, if the money were real.
+    fn due_minor(&self, no: &str) -> Option<i64> {
+        let view = self.bench.state.shop.read_local().unwrap();
+        let mut order = view.order(OrderId::parse_number_or_id(no).unwrap()).unwrap().unwrap();
+        order.parts.retain(|(_, part)| !matches!(part, Part::TestPayment(_)));
+        for (_, part) in &mut order.parts {
+            if let Part::Receipt(receipt) = part {
+                receipt.method = PaymentMethod::Stripe;
+            }
+        }
+
+        let settings =
+            InvoiceSettings { enabled: true, issue_when: InvoiceTrigger::Shipped, ..InvoiceSettings::default() };
+        let chargebacks = view.chargebacks(&order).unwrap();
+        let version = settings.due_version(&order, &chargebacks, 0)?;
+        Some(order.at_version(version).charges(&chargebacks).iter().map(|line| line.gross_minor).sum())
     }
 
     /// Reads the tax report when it has all earlier writes.
@@ -79,8 +103,7 @@ async fn a_lost_dispute_between_two_parcels_credits_the_units_that_never_leave()
     let shop = Seller::invoicing("MANUAL").await;
     let (no, path) = shop.pay_disputable().await;
     shop.issue(&no).await.expect(200);
-    let parcel = json!({"order_no": no, "carrier": "manual", "lines": [{"line_id": 1, "quantity": 1}]});
-    shop.bench.write(post("/api/v2/shipments", parcel)).await.expect(201);
+    shop.ship_one_book(&no).await;
 
     shop.bench.write(post(&path, json!({"provider_ref": "dispute", "status": "LOST"}))).await.expect(200);
     let papers = shop.papers(&no, 2).await;
@@ -94,29 +117,88 @@ async fn a_lost_dispute_between_two_parcels_credits_the_units_that_never_leave()
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn units_that_are_cancelled_after_a_lost_dispute_are_credited_with_their_share_of_it() {
+    let shop = Seller::invoicing("MANUAL").await;
+    let (no, path) = shop.pay_disputable().await;
+    let report = |status: &str| post(&path, json!({"provider_ref": "dp", "status": status, "amount": money(2_486)}));
+    shop.issue(&no).await.expect(200);
+    shop.ship_one_book(&no).await;
+    shop.bench.write(report("LOST")).await.expect(200);
+
+    for count in [3, 5] {
+        shop.refund(&no, json!({"lines": [{"line_id": 2, "quantity": 1}]})).await;
+        let papers = shop.papers(&no, count).await;
+        assert_eq!(by_rate(&papers[count - 1]), json!([[190_000, 95, 595]]));
+        shop.assert_all_agree(&papers).await;
+    }
+    assert_eq!(shop.bench.books().await["chargebacks"], 1_070 + 226);
+
+    shop.refund(&no, json!({"amount": money(1_070 + 226)})).await;
+    shop.bench.until(&format!("/api/v2/orders/{no}"), |order| order["status"] == "REFUNDED").await;
+    let papers = shop.papers(&no, 7).await;
+    check_fields(&papers[5]["lines"][0], json!({"line_id": 1, "quantity": 1}));
+    assert_eq!(by_rate(&papers[6]), json!([[70_000, 35, 535]]));
+    assert_eq!(shop.bench.books().await["chargebacks"], 535 + 226);
+    shop.assert_all_agree(&papers).await;
+
+    shop.bench.write(report("WON")).await.expect(200);
+    shop.issue(&no).await.expect(200);
+    assert!(shop.bench.books().await["chargebacks"].is_null());
+    let papers = shop.bench.send(get(&format!("{INVOICES}?order_no={no}"))).await.expect(200);
+    shop.assert_all_agree(papers["data"].as_array().unwrap()).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_partial_win_between_two_parcels_leaves_the_unshipped_units_unsold() {
+    let shop = Seller::invoicing("MANUAL").await;
+    let (no, path) = shop.pay_disputable().await;
+    shop.ship_one_book(&no).await;
+    shop.bench.write(post(&path, json!({"provider_ref": "dp", "status": "LOST"}))).await.expect(200);
+
+    let win = json!({"provider_ref": "dp", "status": "WON", "amount": money(2_486)});
+    shop.bench.write(post(&path, win)).await.expect(200);
+    assert_eq!(shop.bench.books().await["chargebacks"], 535 + 226);
+    shop.issue(&no).await.expect(200);
+    shop.assert_all_agree(&shop.papers(&no, 1).await).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_lost_dispute_between_two_parcels_makes_the_invoice_of_the_first_due() {
     let shop = Seller::invoicing("SHIPPED").await;
     let (no, path) = shop.pay_disputable().await;
-    let settings = InvoiceSettings { enabled: true, issue_when: InvoiceTrigger::Shipped, ..InvoiceSettings::default() };
-    let is_due = || {
-        let view = shop.bench.state.shop.read_local().unwrap();
-        let mut order = view.order(OrderId::parse_number_or_id(&no).unwrap()).unwrap().unwrap();
-        // Test money is never invoiced automatically.
-        order.parts.retain(|(_, part)| !matches!(part, Part::TestPayment(_)));
-        for (_, part) in &mut order.parts {
-            if let Part::Receipt(receipt) = part {
-                receipt.method = PaymentMethod::Stripe;
-            }
-        }
-        settings.due_version(&order, &view.chargebacks(&order).unwrap(), 0).is_some()
-    };
-
-    let parcel = json!({"order_no": no, "carrier": "manual", "lines": [{"line_id": 1, "quantity": 1}]});
-    shop.bench.write(post("/api/v2/shipments", parcel)).await.expect(201);
-    assert!(!is_due());
+    shop.ship_one_book(&no).await;
+    assert_eq!(shop.due_minor(&no), None);
 
     shop.bench.write(post(&path, json!({"provider_ref": "dispute", "status": "LOST"}))).await.expect(200);
-    assert!(is_due());
+    assert_eq!(shop.due_minor(&no), Some(1_070 + 452));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_second_dispute_that_ends_the_order_leaves_only_the_first_parcel_to_invoice() {
+    let shop = Seller::invoicing("SHIPPED").await;
+    let (no, path) = shop.pay_disputable().await;
+    shop.ship_one_book(&no).await;
+
+    for reference in ["first", "second"] {
+        let report = json!({"provider_ref": reference, "status": "LOST", "amount": money(2_486)});
+        shop.bench.write(post(&path, report)).await.expect(200);
+    }
+    assert_eq!(shop.due_minor(&no), Some(1_070 + 452));
+    assert_eq!(shop.bench.books().await["chargebacks"], 1_070 + 452);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_note_leaves_the_postings_of_a_dispute_from_before_the_upgrade() {
+    let shop = Seller::on(Bench::at_level(agora_domain::AUDIT_LEVEL).await).await;
+    shop.bench.offer_all_methods().await;
+    let (no, path) = shop.pay_disputable().await;
+    shop.ship_one_book(&no).await;
+    shop.bench.write(post(&path, json!({"provider_ref": "dp", "status": "LOST"}))).await.expect(200);
+    let lost = shop.bench.books().await;
+
+    shop.bench.state.shop.cluster().finish_upgrade().await.unwrap();
+    shop.step(&no, "notes", json!({"text": "Called the buyer"})).await;
+    assert_eq!(shop.bench.books().await, lost);
 }
 
 #[tokio::test(flavor = "multi_thread")]

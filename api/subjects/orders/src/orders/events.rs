@@ -112,7 +112,7 @@ pub fn order_event_type(event: &OrderEvent) -> &'static str {
             }
             Some(Part::Refund(_)) => PARTIALLY_REFUNDED,
             Some(Part::RefundRequested(_) | Part::RefundRejected(_) | Part::PaidOut(_)) => REFUNDS_CHANGED,
-            Some(Part::PromotionTerms(_)) => REFUNDS_CHANGED,
+            Some(Part::PromotionTerms(_) | Part::Unsold(..)) => REFUNDS_CHANGED,
             Some(Part::Parcel(_)) => type_of_status(*to),
             Some(Part::ParcelDelivered(_)) => PARCEL_DELIVERED,
             Some(Part::Case(hold)) if hold.is_split() => REFUNDS_CHANGED,
