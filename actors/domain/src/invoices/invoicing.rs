@@ -20,7 +20,7 @@ use super::{
     settings::{InvoiceSettings, InvoiceTrigger},
 };
 use crate::{
-    document::{CodedRefusal, DocumentId, RefusalCode},
+    document::{CodedRefusal, RefusalCode},
     id::Uid,
     order::{Order, Part},
     pricing::{TaxCategory, TaxReason},
@@ -52,9 +52,31 @@ fn end_of_shipping(order: &Order) -> Option<usize> {
     Some(positions.fold(next, usize::max))
 }
 
+/// Returns the time of the last parcel, once no other one can follow.
 fn supplied_ms(order: &Order) -> Option<i64> {
-    let shipped = order.steps.iter().find(|step| step.status.is_shipped());
-    shipped.filter(|_| order.was_shipped()).map(|step| step.at_ms)
+    let has_unshipped = |order: &Order| order.line_progress().iter().any(|line| line.unshipped > 0);
+    let shipped = order.steps.iter().position(|step| step.status.is_shipped());
+    let is_open = shipped.is_none() && !order.status().is_cancelled() && has_unshipped(order);
+    if is_open || !order.was_shipped() {
+        return None;
+    }
+
+    // A step can ship all that is left without a parcel.
+    let of_rest = shipped.filter(|at| has_unshipped(&order.clone().at_version(*at as u64)));
+    let parcels = order.parts.iter().filter(|(_, part)| part.as_parcel().is_some());
+    let last_parcel = parcels.map(|(step, _)| *step as usize - 1).next_back();
+    of_rest.or(last_parcel).or(shipped).map(|at| order.steps[at].at_ms)
+}
+
+/// Whether a step gets its documents together with the next one of its log entry. Tax that is
+/// removed and refunded needs only one new invoice. Between the steps that settle a dispute, the
+/// order charges amounts that the buyer never owes.
+fn continues(then: &Order, present: &Order) -> bool {
+    let [step, next, ..] = &present.steps[then.steps.len() - 1..] else { return false };
+    let settles_dispute = present
+        .parts_with_steps()
+        .any(|(own, part)| own.index == step.index && matches!(part, Part::Unsold(..) | Part::RefundUndone(_)));
+    step.index == next.index && (settles_dispute || then.tax_corrected_version() == Some(then.version()))
 }
 
 impl Order {
@@ -115,17 +137,17 @@ impl OrderInvoicing<'_> {
             self.invoice(&self.order.clone().at_version(version));
         }
         let Some(known) = self.papers.last().map(|last| last.order_version) else { return true };
+        let mut parts = Vec::new();
         for version in known + 1..=self.order.version() {
             if self.papers.len() - before >= new_max {
                 return false;
             }
 
-            // Tax that is removed and refunded in one transaction needs only one new invoice.
             let then = self.order.clone().at_version(version);
-            let continues =
-                matches!(&self.order.steps[version as usize - 1..], [step, next, ..] if step.index == next.index);
-            if !continues || then.tax_corrected_version() != Some(version) {
-                self.follow_step(&then);
+            parts.extend(self.order.parts_of(version as usize));
+            if !continues(&then, self.order) {
+                self.follow_steps(&then, &parts);
+                parts.clear();
             }
         }
         true
@@ -169,12 +191,14 @@ impl OrderInvoicing<'_> {
         }
     }
 
-    fn follow_step(&mut self, then: &Order) {
+    /// Issues the documents for the last steps of `then`, which have added `parts`.
+    fn follow_steps(&mut self, then: &Order, parts: &[&Part]) {
+        let known = self.papers.len();
         let is_undone = then.kept_shares(self.chargebacks).is_none();
         if let Some(at) = valid_invoice(&self.papers) {
             let open = self.open_lines(at);
             let credited = less(open.clone(), &then.charges(self.chargebacks));
-            let is_repriced = then.parts_of(then.steps.len()).any(|part| {
+            let is_repriced = parts.iter().any(|part| {
                 matches!(part, Part::Replaced { .. })
                     || (matches!(part, Part::Bill(_) | Part::PromotionTerms(_) | Part::Tax(_)) && !credited.is_empty())
             });
@@ -190,6 +214,11 @@ impl OrderInvoicing<'_> {
                 self.replace(then, at, ReplacementReason::Order);
             } else if !credited.is_empty() {
                 self.credit(then, at, credited, false);
+            }
+
+            let is_won = parts.iter().any(|part| matches!(part, Part::RefundUndone(_)));
+            if let Some(note) = self.papers.get_mut(known).filter(|_| !is_won) {
+                note.refund_id = parts.iter().rev().find_map(|part| part.as_refund()).map(|refund| refund.id.into());
             }
         }
         if !is_undone && valid_invoice(&self.papers).is_none() {
@@ -312,14 +341,11 @@ impl OrderInvoicing<'_> {
         }
 
         let (number, issued_on) = (invoice.number.clone(), invoice.issued_on.clone());
-        let is_new_step = self.papers.iter().all(|paper| paper.order_version < then.version());
-        let refund = then.parts_of(then.steps.len()).find_map(Part::as_refund).filter(|_| is_new_step);
         self.append(Invoice {
             kind: InvoiceType::CreditNote,
             paid_on: None,
             order_version: then.version(),
             corrects: Some(CorrectedInvoice { number, issued_on, is_cancelled }),
-            refund_id: refund.map(|refund| DocumentId::from(refund.id)),
             lines,
             replacement: None,
             ..invoice

@@ -169,6 +169,8 @@ struct Win<'a> {
     first_at: usize,
     /// The money that had not returned before the report, and that has not after it.
     lost_minor: [i64; 2],
+    /// The part of the sale that the chargeback has reversed.
+    unsold: Vec<LineShare>,
 }
 
 impl<'a> Win<'a> {
@@ -176,7 +178,8 @@ impl<'a> Win<'a> {
         let at = order.position_of(refund)?;
         let first_at = order.first_position_of(refund)?;
         let (last, first) = (order.parts[at].1.as_refund()?, order.parts[first_at].1.as_refund()?);
-        Some(Self { order, first, first_at, lost_minor: [last.amount_minor(), lost_minor] })
+        let unsold = order.unsold_by(refund).unwrap_or_default().lines;
+        Some(Self { order, first, first_at, lost_minor: [last.amount_minor(), lost_minor], unsold })
     }
 
     /// Returns how much of a share of the first chargeback returns.
@@ -229,7 +232,14 @@ impl<'a> Win<'a> {
         let is_fee_refunded = (at + 1..order.parts.len()).any(|at| order.refunds_fee(at));
         let fee_minor = if is_fee_refunded { self.part_minor(self.first.shares.shipping.amount_minor) } else { 0 };
         let refundable = undone.refundable();
-        let shares = refundable.money_of(of_line, fee_minor);
+        let mut shares = refundable.money_of(of_line, fee_minor);
+        // A credit note has the tax of cancelled units already. Another rounding would need a second one.
+        for line in &mut shares.lines {
+            let is_same =
+                |one: &&LineShare| one.line_id == line.line_id && one.share.amount_minor == line.share.amount_minor;
+            line.share = self.unsold.iter().find(is_same).map_or(line.share, |one| one.share);
+        }
+
         let kept = |line_id: u32| undone.units_left_of(line_id).saturating_sub(order.unpaid_returns(line_id, at));
         let withheld_minor = refundable.withheld_minor(shares.gross_minor(), kept).max(0);
         (shares.gross_minor() > 0).then_some(RefundShares { withheld_minor, ..shares })

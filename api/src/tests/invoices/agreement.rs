@@ -5,10 +5,11 @@ use std::collections::BTreeMap;
 use agora_domain::{
     invoices::{Invoice, InvoiceSettings, InvoiceTrigger},
     order::{Part, PaymentMethod},
+    time::DAY_MS,
 };
 
 use super::*;
-use crate::tests::rules::check_fields;
+use crate::tests::{reconciliations::shiftable_world, rules::check_fields};
 
 impl Seller {
     async fn invoicing(issue_when: &str) -> Self {
@@ -113,7 +114,62 @@ async fn a_lost_dispute_between_two_parcels_credits_the_units_that_never_leave()
 
     shop.bench.write(post(&path, json!({"provider_ref": "dispute", "status": "WON"}))).await.expect(200);
     assert!(shop.bench.books().await["chargebacks"].is_null());
-    shop.assert_all_agree(&shop.papers(&no, 5).await).await;
+    assert_eq!(shop.issue(&no).await.expect(200)["id"], papers[0]["id"]);
+    shop.assert_all_agree(&shop.papers(&no, 2).await).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_won_dispute_needs_no_document_for_units_that_were_refunded_since_the_loss() {
+    for (minor, quantity) in [(2_486, 2), (2_000, 1), (2_000, 2), (1_000, 1), (333, 1)] {
+        let shop = Seller::invoicing("MANUAL").await;
+        let (no, path) = shop.pay_disputable().await;
+        let report =
+            |status: &str| post(&path, json!({"provider_ref": "dp", "status": status, "amount": money(minor)}));
+        let invoice = shop.issue(&no).await.expect(200);
+        shop.ship_one_book(&no).await;
+        shop.bench.write(report("LOST")).await.expect(200);
+        shop.refund(&no, json!({"lines": [{"line_id": 2, "quantity": quantity}]})).await;
+
+        shop.bench.write(report("WON")).await.expect(200);
+        assert_eq!(shop.issue(&no).await.expect(200)["id"], invoice["id"]);
+        shop.assert_all_agree(&shop.papers(&no, 2).await).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_last_goods_that_leave_date_the_supply() {
+    let (world, clock) = shiftable_world();
+    let shop = Seller::on(Bench::in_world(ApiConfig::default(), world).await).await;
+    shop.bench.offer_all_methods().await;
+    shop.bench.write(settings(json!({"issue_when": "MANUAL"}))).await.expect(200);
+    let mut orders = Vec::new();
+    for _ in 0..5 {
+        let (no, path) = shop.pay_disputable().await;
+        shop.ship_one_book(&no).await;
+        orders.push((no, path));
+    }
+    let [open, refunded, held, ended, shipped] = orders.try_into().unwrap();
+    let day = async |no: &str, field: &str| shop.issue(no).await.expect(200)[field].take();
+    assert!(day(&open.0, "supplied_on").await.is_null());
+    let first_day = text(&day(&open.0, "issued_on").await);
+
+    clock.leap(&shop.bench, 2 * DAY_MS).await;
+    shop.ship_one_book(&refunded.0).await;
+    shop.step(&shipped.0, "ship", json!({})).await;
+
+    clock.leap(&shop.bench, 2 * DAY_MS).await;
+    for (path, minor) in [(&held.1, 2_486), (&ended.1, 4_972)] {
+        let lost = json!({"provider_ref": "dp", "status": "LOST", "amount": money(minor)});
+        shop.bench.write(post(path, lost)).await.expect(200);
+    }
+    shop.refund(&refunded.0, json!({"lines": [{"line_id": 2, "quantity": 2}]})).await;
+    shop.refund(&held.0, json!({"lines": [{"line_id": 1, "quantity": 1}, {"line_id": 2, "quantity": 2}]})).await;
+
+    // The days are two apart, so their order holds across a midnight.
+    for (no, is_later) in [(&held.0, false), (&ended.0, false), (&refunded.0, true), (&shipped.0, true)] {
+        let [supplied_on, issued_on] = [text(&day(no, "supplied_on").await), text(&day(no, "issued_on").await)];
+        assert!(supplied_on < issued_on && (supplied_on > first_day) == is_later, "{no}: {supplied_on}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -125,19 +181,20 @@ async fn units_that_are_cancelled_after_a_lost_dispute_are_credited_with_their_s
     shop.ship_one_book(&no).await;
     shop.bench.write(report("LOST")).await.expect(200);
 
-    for count in [3, 5] {
-        shop.refund(&no, json!({"lines": [{"line_id": 2, "quantity": 1}]})).await;
+    for count in [2, 3] {
+        let refund = shop.refund(&no, json!({"lines": [{"line_id": 2, "quantity": 1}]})).await;
         let papers = shop.papers(&no, count).await;
-        assert_eq!(by_rate(&papers[count - 1]), json!([[190_000, 95, 595]]));
+        let note = &papers[count - 1];
+        assert_eq!((by_rate(note), &note["refund_id"]), (json!([[190_000, 190, 1_190]]), &refund["id"]));
+        check_fields(&note["lines"][0], json!({"quantity": 1, "discount_minor": 0}));
         shop.assert_all_agree(&papers).await;
     }
     assert_eq!(shop.bench.books().await["chargebacks"], 1_070 + 226);
 
     shop.refund(&no, json!({"amount": money(1_070 + 226)})).await;
     shop.bench.until(&format!("/api/v2/orders/{no}"), |order| order["status"] == "REFUNDED").await;
-    let papers = shop.papers(&no, 7).await;
-    check_fields(&papers[5]["lines"][0], json!({"line_id": 1, "quantity": 1}));
-    assert_eq!(by_rate(&papers[6]), json!([[70_000, 35, 535]]));
+    let papers = shop.papers(&no, 4).await;
+    check_fields(&papers[3]["lines"][0], json!({"line_id": 1, "quantity": 1, "gross_minor": 1_070 + 535}));
     assert_eq!(shop.bench.books().await["chargebacks"], 535 + 226);
     shop.assert_all_agree(&papers).await;
 
@@ -152,6 +209,7 @@ async fn units_that_are_cancelled_after_a_lost_dispute_are_credited_with_their_s
 async fn a_partial_win_between_two_parcels_leaves_the_unshipped_units_unsold() {
     let shop = Seller::invoicing("MANUAL").await;
     let (no, path) = shop.pay_disputable().await;
+    shop.issue(&no).await.expect(200);
     shop.ship_one_book(&no).await;
     shop.bench.write(post(&path, json!({"provider_ref": "dp", "status": "LOST"}))).await.expect(200);
 
@@ -159,7 +217,7 @@ async fn a_partial_win_between_two_parcels_leaves_the_unshipped_units_unsold() {
     shop.bench.write(post(&path, win)).await.expect(200);
     assert_eq!(shop.bench.books().await["chargebacks"], 535 + 226);
     shop.issue(&no).await.expect(200);
-    shop.assert_all_agree(&shop.papers(&no, 1).await).await;
+    shop.assert_all_agree(&shop.papers(&no, 2).await).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
