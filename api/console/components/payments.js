@@ -3,7 +3,7 @@
 import { useList, useResource } from '../lib/api.js';
 import { ago, money, time } from '../lib/format.js';
 import { comma, t } from '../lib/i18n.js';
-import { isDeferred, paymentStatuses, refundStatuses } from '../lib/payments.js';
+import { paymentStatuses, refundStatuses, shownStatus } from '../lib/payments.js';
 import { href } from '../lib/router.js';
 import { may, session } from '../lib/session.js';
 import { html } from '../lib/ui.js';
@@ -92,7 +92,7 @@ export const moneyColumns = (statuses, own) =>
             ${t('Needs attention')}
           <//>
         ` : (
-          statusBadge(statuses, isDeferred(row) ? 'DEFERRED' : row.status)
+          statusBadge(statuses, shownStatus(row))
         ),
     },
     {
@@ -143,7 +143,7 @@ export const refundRow = refund => html`
     name=${t('Refund')}
     to=${pageOfDocument(refund.id)}
     note=${[time(refund.created_at), refundReason(refund)].filter(Boolean).join(' · ')}
-    badge=${statusBadge(refundStatuses(), isDeferred(refund) ? 'DEFERRED' : refund.status)}
+    badge=${statusBadge(refundStatuses(), shownStatus(refund))}
     amount=${negative(refund.amount)}
   />
 `;

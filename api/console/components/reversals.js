@@ -93,9 +93,9 @@ export function reversalAdvice(reversal, refunds) {
     LOST: ['bad', t('The bank has returned the money to the buyer. Do not refund it again.')],
     WON: [
       'good',
-      refund_nos.length
+      refund_nos.length && !unsettled_minor
         ? t(
-            'The bank has revised its decision, and the money is back. Check the order for a hold, or a refund that you still owe.',
+            'The bank has revised its decision, and the money is back. If the buyer is owed a part of it, the order already has a refund for that. Check whether the order is on hold.',
           )
         : t('The money is back. If the order is on hold, you can release it.'),
     ],

@@ -40,6 +40,7 @@ export const paymentStatuses = () => ({
 export const refundStatuses = () => ({
   REQUESTED: [t('To approve'), 'warn', 'wait'],
   REJECTED: [t('Rejected'), '', 'stop'],
+  UNDONE: [t('Undone'), '', 'stop'],
   APPROVED: [t('To pay out'), 'info', 'wait'],
   PENDING: [t('To pay out'), 'info', 'wait'],
   DEFERRED: [t('Waits for dispute'), 'warn', 'wait'],
@@ -51,6 +52,15 @@ export const refundStatuses = () => ({
 
 /** Whether a refund waits for the result of a dispute. @param {{ status: string, payouts?: { deferred?: boolean }[] }} refund */
 export const isDeferred = ({ status, payouts }) => status === 'APPROVED' && !!payouts?.some(one => one.deferred);
+
+/**
+ * Returns the status that staff see. Nobody has rejected the refund of a dispute that was won after all.
+ * @param {Parameters<typeof isDeferred>[0] & { cause?: string }} refund
+ */
+export function shownStatus(refund) {
+  if (refund.status === 'REJECTED' && refund.cause === 'CHARGEBACK') return 'UNDONE';
+  return isDeferred(refund) ? 'DEFERRED' : refund.status;
+}
 
 /** @returns {Statuses} */
 export const reversalStatuses = () => ({

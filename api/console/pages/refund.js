@@ -4,7 +4,7 @@ import { useResource } from '../lib/api.js';
 import { money, time } from '../lib/format.js';
 import { comma, t } from '../lib/i18n.js';
 import { lineOf } from '../lib/orders.js';
-import { isDeferred, isManual, refundStatuses } from '../lib/payments.js';
+import { isDeferred, isManual, refundStatuses, shownStatus } from '../lib/payments.js';
 import { href } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html } from '../lib/ui.js';
@@ -156,6 +156,8 @@ function NextStep({ of: refund, debt }) {
   const needsOther = useNeedsOther();
   /** @type {import('../types').Reversal | undefined} */
   const dispute = useOfOrder('/reversals', isDeferred(refund) ? refund.order_no : undefined)?.find(one => one.blocks_refunds);
+  if (shownStatus(refund) === 'UNDONE')
+    return html`<${Banner} text=${t('The dispute was won after all, so this refund no longer counts.')} />`;
   if (refund.status === 'REJECTED')
     return html`<${Banner} text=${t('No money is paid back, and the order stays as it is.')} detail=${refund.rejection} />`;
   if (refund.status === 'REQUESTED')
@@ -225,7 +227,7 @@ export default function RefundPage({ id }) {
       call=${{ path }}
       object=${id}
       title=${t('Refund of {amount}', { amount: money(refund.amount) })}
-      badge=${statusBadge(refundStatuses(), isDeferred(refund) ? 'DEFERRED' : refund.status)}
+      badge=${statusBadge(refundStatuses(), shownStatus(refund))}
       note=${[time(refund.created_at), refundReason(refund)].filter(Boolean).join(' · ')}
       actions=${html`<${ActionButtons} of=${actions(refund, debt)} path=${path} needs="refunds:write" />`}>
       <${NextStep} of=${refund} debt=${debt} />

@@ -7,12 +7,17 @@ import { api, signInApi } from './shop.mjs';
 
 before(signInApi);
 
-test('a dispute is a task, explains why its order is held, and is a task again when it is won', async () => {
+async function paidOrder() {
   const { sku } = await product(5, 5_000);
   const { id: user_id } = await api('POST', '/accounts', { name: unique(), kind: 'customer' });
   const { order_no } = await api('POST', '/orders', { user_id, payment_provider: 'mock', items: [{ sku_id: sku, quantity: 1 }] });
   const { pay_no } = await api('POST', '/payments', { order_no, provider: 'mock' });
   await api('GET', `/payments/${pay_no}?wait=10s`);
+  return { order_no, pay_no };
+}
+
+test('a dispute is a task, explains why its order is held, and is a task again when it is won', async () => {
+  const { order_no, pay_no } = await paidOrder();
   const dispute = status => api('POST', `/payments/${pay_no}/reversals`, { provider_ref: 'du_1', status, reason: 'fraudulent' });
   const { id } = await dispute('OPEN');
 
@@ -43,11 +48,7 @@ test('a dispute is a task, explains why its order is held, and is a task again w
 });
 
 test('an order leads to the refund that a won dispute has left owing', async () => {
-  const { sku } = await product(5, 5_000);
-  const { id: user_id } = await api('POST', '/accounts', { name: unique(), kind: 'customer' });
-  const { order_no } = await api('POST', '/orders', { user_id, payment_provider: 'mock', items: [{ sku_id: sku, quantity: 1 }] });
-  const { pay_no } = await api('POST', '/payments', { order_no, provider: 'mock' });
-  await api('GET', `/payments/${pay_no}?wait=10s`);
+  const { order_no, pay_no } = await paidOrder();
   await api('POST', `/orders/${order_no}/ship`, { carrier: 'SF Express', tracking_no: unique() });
   const dispute = status => api('POST', `/payments/${pay_no}/reversals`, { provider_ref: 'du_2', status });
   await dispute('LOST');
@@ -74,4 +75,19 @@ test('an order leads to the refund that a won dispute has left owing', async () 
   await said('Queued again');
   await open(`/orders/${order_no}`);
   await see('The money is back. If the order is on hold');
+});
+
+test('the chargeback of a dispute that is won after all reads as undone', async () => {
+  const { order_no, pay_no } = await paidOrder();
+  await api('POST', `/orders/${order_no}/ship`, { carrier: 'SF Express', tracking_no: unique() });
+  for (const status of ['LOST', 'WON']) await api('POST', `/payments/${pay_no}/reversals`, { provider_ref: 'du_3', status });
+
+  await visit(PHONE);
+  await signIn();
+  await open(`/orders/${order_no}`);
+  await see('the order already has a refund for that');
+  await see('Undone');
+  await open('/refunds');
+  await page.getByRole('row').filter({ hasText: 'Undone' }).first().getByText('¥50.00').click();
+  await see('this refund no longer counts');
 });
