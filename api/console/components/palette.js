@@ -8,7 +8,7 @@ import { helpTopic, isInUse, placeHref } from '../lib/places.js';
 import { href } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html, useEffect, useLayoutEffect, useState } from '../lib/ui.js';
-import { findSections } from '../pages/settings/sections.js';
+import { findSections, plain } from '../pages/settings/sections.js';
 import { Icon } from './basic.js';
 
 /** Icon and address of a result, by its kind. */
@@ -100,7 +100,7 @@ export default function PaletteResults({ places, text, input, onClose }) {
     { icon: 'store', label: t('View the shop'), to: shopLink },
     { icon: 'user', label: t('Your account'), to: '#/me' },
   ].filter(action => !action.needs || may(action.needs));
-  const fits = (/** @type {string} */ label) => label.toLowerCase().includes(text.trim().toLowerCase());
+  const fits = (/** @type {string} */ label) => plain(label).includes(plain(text.trim()));
   const goals = places.filter(
     place => isInUse(place.module) && [t(place.label), place.label, place.path, t(place.group ?? place.label)].some(fits),
   );

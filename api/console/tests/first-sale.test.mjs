@@ -402,6 +402,7 @@ test(`a German shop fulfils its duties and is paid after at most ${COMPLETE_INPU
   await optionalText.getByText('Optional').waitFor();
   assert.doesNotMatch(await optionalText.innerText(), /Not written/);
 
+  // woocommerce/woocommerce-ios#14367: the menu offered a feature of another country
   await open('/settings/all');
   assert.doesNotMatch(await page.locator('main').innerText(), /WeChat|Alipay|Baidu|fapiao/);
   await page.getByRole('link', { name: 'Agents Not in use' }).click();

@@ -11,11 +11,11 @@ import { may } from '../../lib/session.js';
  * @typedef {{ path: string, label: string, words: string, topic: string, icon: string, isSystem: boolean }} Section
  */
 
-/** The pages that need more than their place in the menu. @type {Record<string, string>} */
+/** The pages that need more than their place in the menu. @type {Record<string, string[]>} */
 const NEEDS = {
-  '/settings/mini-program': 'payments:read',
-  '/settings/locations': 'stock:read',
-  '/settings/staff-sign-in': 'staff:read',
+  '/settings/mini-program': ['payments:read', 'catalog:read'],
+  '/settings/locations': ['stock:read'],
+  '/settings/staff-sign-in': ['staff:read'],
 };
 
 /** @returns {[topic: string, icon: string, ...rows: Row[]][]} */
@@ -143,20 +143,26 @@ export const allSections = () =>
 function isOffered({ path }) {
   const isForeign = path === '/settings/mini-program' && !showsChina() && !isInUse('MINI_PROGRAMS');
   const place = placeOf(path);
-  return !isForeign && !!place && places().includes(place) && (!NEEDS[path] || may(NEEDS[path]));
+  return !isForeign && !!place && places().includes(place) && (NEEDS[path] ?? []).every(may);
 }
 
 /** Lets "email" find "E-mail". @param {string} text */
-const plain = text =>
+export const plain = text =>
   text
     .normalize('NFKD')
     .replace(/[\p{M}-]/gu, '')
     .toLowerCase();
 
-/** Returns the pages that the person may open and that have all words of a text, first those with it in their name. @param {string} text */
+/**
+ * Returns the pages that the person may open and that have all words of a text, first those with it in their name.
+ * If there are none, it returns the pages of the topics that have these words.
+ * @param {string} text
+ */
 export function findSections(text) {
   const wanted = plain(text).split(/\s+/);
   const hasAll = (/** @type {string} */ known) => wanted.every(word => plain(known).includes(word));
-  const found = allSections().filter(one => isOffered(one) && hasAll(`${one.label} ${one.words} ${one.path.split('/').at(-1)}`));
-  return found.sort((one, other) => Number(hasAll(other.label)) - Number(hasAll(one.label)));
+  const rank = (/** @type {Section} */ { label }) => Number(hasAll(label)) + Number(plain(label) === plain(text).trim());
+  const offered = allSections().filter(isOffered);
+  const found = offered.filter(one => hasAll(`${one.label} ${one.words} ${one.path.split('/').at(-1)}`));
+  return found.length ? found.sort((one, other) => rank(other) - rank(one)) : offered.filter(one => hasAll(one.topic));
 }
