@@ -36,10 +36,11 @@ pub enum TextArea {
     ConsoleStart,
     Console,
     Reference,
+    MiniProgram,
 }
 
 impl TextArea {
-    pub const ALL: [Self; 10] = [
+    pub const ALL: [Self; 11] = [
         Self::Storefront,
         Self::Messages,
         Self::Papers,
@@ -50,9 +51,10 @@ impl TextArea {
         Self::ConsoleStart,
         Self::Console,
         Self::Reference,
+        Self::MiniProgram,
     ];
     /// The names of the files, in the order of the variants.
-    pub const NAMES: [&str; 10] = [
+    pub const NAMES: [&str; 11] = [
         "storefront",
         "messages",
         "papers",
@@ -63,6 +65,7 @@ impl TextArea {
         "console-start",
         "console",
         "reference",
+        "mini-program",
     ];
 
     pub fn as_str(self) -> &'static str {

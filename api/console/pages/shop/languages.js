@@ -38,6 +38,7 @@ const areaNames = () => ({
   'console-start': t('Console: menu and Today'),
   console: t('Console: other pages'),
   reference: t('API reference'),
+  'mini-program': t('Mini program'),
 });
 
 export default function Languages() {
