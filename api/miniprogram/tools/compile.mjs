@@ -4,10 +4,12 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { Resvg, initWasm } from '@resvg/resvg-wasm';
-import { icon, read, root, write } from './generate.mjs';
+import { chineseTexts, icon, read, root, write } from './generate.mjs';
 
 const TARGETS = { wechat: 'mp-weixin', alipay: 'mp-alipay', web: 'h5' };
-const { tabBar, ...pages } = JSON.parse(read('pages.json'));
+const { tabBar, ...pages } = JSON.parse(read('pages.json'), (name, value) =>
+  ['text', 'navigationBarTitleText'].includes(name) ? chineseTexts[value] : value,
+);
 
 await initWasm(readFileSync(join(root, 'node_modules/@resvg/resvg-wasm/index_bg.wasm')));
 

@@ -1,4 +1,4 @@
-// Writes the sources that come from elsewhere: the API's types, icons, and China's districts.
+// Writes the sources that come from elsewhere: the API's types, icons, the Chinese texts, and China's districts.
 
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
@@ -32,8 +32,25 @@ function iconRules() {
   return [...names].map(name => `.i-${name}{-webkit-mask-image:url("data:image/svg+xml;base64,${btoa(icon(name))}")}`);
 }
 
+/** @param {string} name */
+const chineseFile = name => JSON.parse(read(`../texts/zh-CN/${name}.json`));
+export const chineseTexts = chineseFile('mini-program');
+
+/** Returns the texts of the package, and the keys of each page's title and of the tabs. */
+function textsModule() {
+  const { formats, plurals } = chineseFile('language');
+  const { pages, subPackages, tabBar } = JSON.parse(read('pages.json'));
+  const all = [...pages, ...subPackages.flatMap(one => one.pages.map(page => ({ ...page, path: `${one.root}/${page.path}` })))];
+  const titles = Object.fromEntries(all.map(page => [page.path, page.style.navigationBarTitleText]));
+  return `import type { Catalogue } from '../lib/texts';
+export const CHINESE: Catalogue = ${JSON.stringify({ tag: 'zh-CN', formats, plurals, texts: chineseTexts })};
+export const TITLES: Record<string, string> = ${JSON.stringify(titles)};
+export const TABS = ${JSON.stringify(tabBar.list)};`;
+}
+
 execFileSync(process.execPath, [join(root, '../sdk/generate.mjs')]);
 write('src/generated/icons.css', iconRules().join('\n'));
+write('src/generated/texts.ts', textsModule());
 // A package can contain only files below its own folder.
 write('src/generated/money.ts', read('../sdk/src/money.ts').replace('./api.js', '@sdk'));
 const levels = [areaList.province_list, areaList.city_list, areaList.county_list];

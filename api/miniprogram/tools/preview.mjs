@@ -12,7 +12,7 @@ const FRAME = `<!doctype html><meta charset="utf-8"><title>小程序预览</titl
 export async function servePreview(folder, target) {
   writeFileSync(join(folder, 'phone.html'), FRAME);
 
-  const proxy = { '^/(api|media)/': { target, changeOrigin: true } };
+  const proxy = { '^/(api|media|console/texts)/': { target, changeOrigin: true } };
   const server = await preview({ configFile: false, build: { outDir: folder }, preview: { host: '127.0.0.1', proxy } });
   return { url: `${server.resolvedUrls.local[0]}phone.html`, close: () => server.close() };
 }
