@@ -1,14 +1,15 @@
 <script setup lang="ts">
 import type { Money } from '@sdk';
-import { decimal, symbol } from '@/lib/format';
+import { aroundDigits, decimal } from '@/lib/format';
 
 withDefaults(defineProps<{ value: Money; size?: number }>(), { size: 18 });
 </script>
 
 <template>
   <view class="price accent" :style="{ fontSize: `${size}px` }">
-    <text class="symbol">{{ value.amount < 0 ? '-' : '' }}{{ symbol(value.currency) }}</text>
+    <text class="symbol">{{ aroundDigits(value)[0] }}</text>
     <text>{{ decimal(value) }}</text>
+    <text class="symbol">{{ aroundDigits(value)[1] }}</text>
   </view>
 </template>
 

@@ -1,5 +1,6 @@
 import type { Money } from '@sdk';
 import { minorDigits } from '@/generated/money';
+import { formats } from './texts';
 
 /** Reads a typed amount, also with the full-width signs of a Chinese keyboard. Returns `undefined` unless it is positive. */
 export function typedMoney(typed: string, currency: string): Money | undefined {
@@ -7,6 +8,7 @@ export function typedMoney(typed: string, currency: string): Money | undefined {
   const plain = typed
     .trim()
     .replace(/[。．]/, '.')
+    .replace(formats().decimal, '.')
     .replace(/[０-９]/g, digit => String(digit.charCodeAt(0) - 0xff10));
   const [, whole, fraction = ''] = /^(\d{0,12})(?:\.(\d*))?$/.exec(plain) ?? [];
 

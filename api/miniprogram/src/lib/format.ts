@@ -2,6 +2,7 @@
 
 import type { Address, Money } from '@sdk';
 import { minorDigits } from '@/generated/money';
+import { formats, isChinese } from './texts';
 
 const PROVINCES =
   `11 BJ 北京市,12 TJ 天津市,13 HE 河北省,14 SX 山西省,15 NM 内蒙古自治区,21 LN 辽宁省,22 JL 吉林省,23 HL 黑龙江省,
@@ -11,20 +12,48 @@ const PROVINCES =
     .split(',')
     .map(row => row.trim().split(' '));
 
-export const symbol = (currency: string): string => (currency === 'CNY' ? '¥' : `${currency} `);
+export const symbol = (currency: string): string => (currency === 'CNY' ? '¥' : currency);
 
-export function decimal({ amount, currency }: Money): string {
+/** Returns what stands before and after the digits of an amount. */
+export function aroundDigits({ amount, currency }: Money): [string, string] {
+  const sign = amount < 0 ? '-' : '';
+  if (formats().symbol === 'AFTER') return [sign, `\u00a0${symbol(currency)}`];
+
+  const touches = formats().symbol === 'BEFORE' && currency === 'CNY';
+  return [`${sign}${symbol(currency)}${touches ? '' : '\u00a0'}`, ''];
+}
+
+/** Returns a number with the language's decimal separator. */
+export const localNumber = (number: number | string): string => String(number).replace('.', formats().decimal);
+
+/** With a point, as an input for numbers needs it. */
+export function typedDecimal({ amount, currency }: Money): string {
   const places = minorDigits(currency);
   return (Math.abs(amount) / 10 ** places).toFixed(places);
 }
 
-export const money = (value: Money): string => `${value.amount < 0 ? '-' : ''}${symbol(value.currency)}${decimal(value)}`;
+export const decimal = (value: Money): string => localNumber(typedDecimal(value));
 
-/** Such as `2030-11-11 20:00`, in the phone's time zone. */
-export function dateTime(time: string | number): string {
+export const money = (value: Money): string => aroundDigits(value).join(decimal(value));
+
+/** Omits a fraction of zeros. */
+export const shortMoney = (value: Money): string => aroundDigits(value).join(decimal(value).replace(/\D0+$/, ''));
+
+/** Chinese names the tenths of the price that remain. */
+export const discount = (bps: number): string => (isChinese() ? `${(10_000 - bps) / 1_000}折` : `-${localNumber(bps / 100)}%`);
+
+/** An uploaded language whose pattern has further fields gets that of ISO 8601. */
+const timePattern = () => (/%[^YmdHM]/.test(formats().time) ? '%Y-%m-%d %H:%M' : formats().time);
+
+/** In the phone's time zone. */
+export function dateTime(time: string | number, pattern = timePattern()): string {
   const date = new Date(time);
-  return new Date(date.getTime() - date.getTimezoneOffset() * 60_000).toISOString().slice(0, 16).replace('T', ' ');
+  const [Y, m, d, H, M] = new Date(date.getTime() - date.getTimezoneOffset() * 60_000).toISOString().split(/\D/);
+  const fields: Record<string, string> = { Y, m, d, H, M };
+  return pattern.replace(/%(\w)/g, (_, name) => fields[name]);
 }
+
+export const day = (time: string | number): string => dateTime(time, timePattern().replace(/,? ?%H.%M,? ?/, ''));
 
 /** ISO 3166-2 has had numbers and letters for each province, and the shop accepts both. */
 export const provinceName = (region?: string | null): string =>
