@@ -74,6 +74,14 @@ const needed = {
     ...literalsOf('reports', rustIn('subjects/reports/src')),
     ...matchesIn(rustIn('subjects/reports/src'), /(?:ReportColumn::\w+|StepFigure::new|metric)\([^"()]*"\w+", "([^"]*)"/g),
   ],
+  'mini-program': [
+    ...keysOf(
+      readdirSync(new URL('../miniprogram/src', root), { recursive: true })
+        .filter(name => /\.(vue|ts)$/.test(name) && !name.includes('generated'))
+        .map(name => `../miniprogram/src/${name}`),
+    ),
+    ...matchesIn(['../miniprogram/pages.json'], /"(?:navigationBarTitleText|text)": "([^"]*)"/g),
+  ],
   reference: keysOf(sourcesIn('../reference/page')),
   storefront: [
     ...keysOf([...sourcesIn('../storefront/buying'), 'lib/fulfilment.js', 'components/own-field.js']),

@@ -27,6 +27,7 @@ async function commonHost(platform) {
   const ignored = [
     'setStorageSync',
     'setTabBarBadge',
+    'setTabBarItem',
     'removeTabBarBadge',
     'showToast',
     'navigateTo',

@@ -8,11 +8,24 @@ import { go } from '@/lib/navigation';
 import { confirm, useAction, usePage } from '@/lib/page';
 import { reasonOf } from '@/lib/reasons';
 import { signInAgain } from '@/lib/session';
+import { t } from '@/lib/texts';
 
-const EFFECTS = [
-  ['i-user-round-x', '个人信息将被删除', '包括姓名、联系方式、收货地址和售后照片，订单中的也会删除。'],
-  ['i-ticket', '权益将会失效', '优惠券和成长值作废，也不能再在这里申请售后。'],
-  ['i-file-text', '部分记录依法保留', '账单和近期的银行卡订单，会保留到规定的期限。'],
+const effects = () => [
+  [
+    'i-user-round-x',
+    t('Your personal data will be deleted'),
+    t('This includes your name, contact details, addresses and case photos, also in your orders.'),
+  ],
+  [
+    'i-ticket',
+    t('You will lose your benefits'),
+    t('Coupons and points expire, and you can no longer request returns or refunds here.'),
+  ],
+  [
+    'i-file-text',
+    t('Some records are kept by law'),
+    t('Invoices and recent orders paid by card are kept for the required period.'),
+  ],
 ];
 
 const isErased = ref(false);
@@ -21,7 +34,7 @@ const page = usePage(() => call('GET /me/profile'));
 const action = useAction();
 
 async function erase() {
-  if (!(await confirm('注销后无法恢复，确定注销吗？'))) return;
+  if (!(await confirm(t('This cannot be undone. Delete your account?')))) return;
 
   const send = () => call('POST /me/erase', { body: { current_password: password.value || undefined } });
   await send().catch(error => (reasonOf(error) === 'SIGN_IN_AGAIN' ? signInAgain().then(send) : Promise.reject(error)));
@@ -36,13 +49,13 @@ async function erase() {
     <EmptyState
       v-if="isErased"
       icon="i-check"
-      text="账号已注销，个人信息正在删除"
-      button="回到首页"
+      :text="t('Your account is closed, and your personal data is being deleted')"
+      :button="t('Back to home')"
       @act="go('/pages/home/index')" />
     <template v-else-if="page.data">
-      <view class="notice">请先完成进行中的订单和售后，并结清余额。</view>
+      <view class="notice">{{ t('First finish your open orders and cases, and settle your balance.') }}</view>
       <view class="card cells">
-        <view v-for="effect in EFFECTS" :key="effect[0]" class="cell">
+        <view v-for="effect in effects()" :key="effect[0]" class="cell">
           <view class="icon accent title" :class="effect[0]" />
           <view class="grow">
             <view>{{ effect[1] }}</view>
@@ -50,13 +63,13 @@ async function erase() {
           </view>
         </view>
         <view v-if="!page.data.needs_password" class="cell">
-          <input v-model="password" class="input" password placeholder="请输入登录密码" />
+          <input v-model="password" class="input" password :placeholder="t('Enter your account password')" />
         </view>
       </view>
       <ContactButton />
       <view class="bar">
         <button class="btn grow" :class="{ off: action.isBusy }" @click="action.run(erase)">
-          <text class="bad">确认注销</text>
+          <text class="bad">{{ t('Delete my account') }}</text>
         </button>
       </view>
     </template>

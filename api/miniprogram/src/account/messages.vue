@@ -6,6 +6,7 @@ import { call } from '@/lib/api';
 import { dateTime } from '@/lib/format';
 import { go } from '@/lib/navigation';
 import { useList } from '@/lib/page';
+import { t } from '@/lib/texts';
 
 const list = useList(async cursor => {
   const messages = await call('GET /me/notifications', { query: { cursor } });
@@ -27,11 +28,11 @@ function open({ scene, order_no }: InboxItem) {
     <view v-for="message in list.data" :key="message.id" class="card stack tight" @click="open(message)">
       <view class="row">
         <view class="title grow">{{ message.title }}</view>
-        <view v-if="!message.is_read" class="tag">未读</view>
+        <view v-if="!message.is_read" class="tag">{{ t('Unread') }}</view>
       </view>
       <view class="as-typed">{{ message.text }}</view>
       <view class="small dim">{{ dateTime(message.created_at) }}</view>
     </view>
-    <ListEnd :list="list" empty="最近 30 天没有消息" />
+    <ListEnd :list="list" :empty="t('No messages in the last 30 days')" />
   </AppScreen>
 </template>

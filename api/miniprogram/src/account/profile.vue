@@ -9,11 +9,12 @@ import { checkedValues, shownFields, type FieldValues } from '@/lib/fields';
 import { go } from '@/lib/navigation';
 import { confirm, toast, useAction, usePage } from '@/lib/page';
 import { customer, isLinked, signOut } from '@/lib/session';
+import { t } from '@/lib/texts';
 import { platform } from '@/platform';
 
 const action = useAction();
 const form = reactive({ name: '', phone: '', wantsOffers: false, values: {} as FieldValues, password: '' });
-const platformTitle = platform?.title;
+const platformTitle = computed(() => platform?.title);
 
 const page = usePage(
   async () => {
@@ -37,15 +38,15 @@ const page = usePage(
 
 const fieldsWith = (access: string) => page.data?.fields.filter(field => field.access === access) ?? [];
 const facts = computed(() => [
-  ['邮箱', page.data?.profile.email],
-  [platformTitle, platform && (page.data?.isLinked ? '已绑定' : '未绑定')],
-  ['邀请人', page.data?.inviter],
+  [t('E-mail'), page.data?.profile.email],
+  [platformTitle.value, platform && (page.data?.isLinked ? t('Linked') : t('Not linked'))],
+  [t('Invited by'), page.data?.inviter],
   ...shownFields(fieldsWith('PUBLIC'), form.values).map(({ name, value }) => [name, value]),
 ]);
 
 async function save() {
   const name = form.name.trim();
-  if (!name) throw new Error('请填写昵称');
+  if (!name) throw new Error(t('Enter a nickname'));
 
   const values = checkedValues(fieldsWith('BUYER'), form.values);
   const fields: FieldValues = {};
@@ -56,7 +57,7 @@ async function save() {
   const accepts_sms_marketing = isDecided ? form.wantsOffers : undefined;
   customer.value = await call('PATCH /me/profile', { body: { name, phone: form.phone.trim(), fields, accepts_sms_marketing } });
   await page.reload();
-  toast('已保存');
+  toast(t('Saved'));
 }
 
 async function link() {
@@ -65,7 +66,7 @@ async function link() {
 }
 
 async function leave() {
-  if (!(await confirm('确定退出登录吗？'))) return;
+  if (!(await confirm(t('Sign out?')))) return;
 
   await signOut();
   go('/pages/account/index');
@@ -76,17 +77,17 @@ async function leave() {
   <AppScreen :page="page">
     <template v-if="page.data">
       <view class="card cells">
-        <view class="cell" aria-label="昵称">
-          <view class="label">昵称</view>
+        <view class="cell" :aria-label="t('Nickname')">
+          <view class="label">{{ t('Nickname') }}</view>
           <input v-model="form.name" class="input" />
         </view>
         <view class="cell">
-          <view class="label">联系电话</view>
-          <input v-model="form.phone" class="input" placeholder="选填" />
+          <view class="label">{{ t('Contact phone') }}</view>
+          <input v-model="form.phone" class="input" :placeholder="t('Optional')" />
         </view>
         <OwnFields :fields="fieldsWith('BUYER')" :values="form.values" @change="form.values = $event" />
         <view class="cell between" @click="form.wantsOffers = !form.wantsOffers">
-          接收优惠短信
+          {{ t('Get offers by SMS') }}
           <AppTick :checked="form.wantsOffers" />
         </view>
       </view>
@@ -94,23 +95,23 @@ async function leave() {
         <FactRows :facts="facts" />
         <template v-if="platformTitle && !page.data.isLinked">
           <view v-if="!page.data.profile.needs_password" class="cell">
-            <input v-model="form.password" class="input" password placeholder="请输入登录密码" />
+            <input v-model="form.password" class="input" password :placeholder="t('Enter your account password')" />
           </view>
-          <button class="btn soft" @click="action.run(link)">绑定{{ platformTitle }}</button>
+          <button class="btn soft" @click="action.run(link)">{{ t('Link {platform}', { platform: platformTitle }) }}</button>
         </template>
       </view>
       <view class="card cells">
         <view class="cell between" @click="action.run(leave)">
-          退出登录
+          {{ t('Sign out') }}
           <view class="icon i-chevron-right dim" />
         </view>
         <view class="cell between" @click="go('/account/erase')">
-          注销账号
+          {{ t('Delete account') }}
           <view class="icon i-chevron-right dim" />
         </view>
       </view>
       <view class="bar">
-        <button class="btn main grow" :class="{ off: action.isBusy }" @click="action.run(save)">保存</button>
+        <button class="btn main grow" :class="{ off: action.isBusy }" @click="action.run(save)">{{ t('Save') }}</button>
       </view>
     </template>
   </AppScreen>

@@ -7,6 +7,7 @@ import { openDocument } from '@/lib/documents';
 import { money } from '@/lib/format';
 import { withQuery } from '@/lib/navigation';
 import { useAction } from '@/lib/page';
+import { t } from '@/lib/texts';
 import { hosts } from '@/platform';
 
 const props = defineProps<{ statement: AgentStatement; isLatest: boolean }>();
@@ -14,15 +15,20 @@ const emit = defineEmits<{ choose: [month: string] }>();
 const action = useAction();
 const opensWorkbooks = !!hosts.wechat;
 
+const title = computed(() => {
+  const [year, month] = props.statement.month.split('-').map(Number);
+  return t('{month}/{year}', { month, year });
+});
+
 const sums = computed(() => {
   const { opening, released, reversed, withdrawn, adjusted } = props.statement;
   const minus = (sum: Money) => money({ ...sum, amount: -sum.amount });
   return [
-    ['期初余额', money(opening)],
-    ['结算佣金', money(released)],
-    ['扣回佣金', minus(reversed)],
-    ['已提现', minus(withdrawn)],
-    ['其他调整', money(adjusted)],
+    [t('Opening balance'), money(opening)],
+    [t('Released commissions'), money(released)],
+    [t('Reversed commissions'), minus(reversed)],
+    [t('Paid out'), minus(withdrawn)],
+    [t('Other adjustments'), money(adjusted)],
   ];
 });
 
@@ -41,15 +47,17 @@ function save() {
 <template>
   <view class="card stack">
     <view class="row between">
-      <button class="btn small" @click="turn(-1)">上月</button>
-      <view class="title">{{ statement.month.replace(/-0?/, ' 年 ') }} 月</view>
-      <button class="btn small" :class="{ off: isLatest }" @click="isLatest || turn(1)">下月</button>
+      <button class="btn small" @click="turn(-1)">{{ t('Previous month') }}</button>
+      <view class="title">{{ title }}</view>
+      <button class="btn small" :class="{ off: isLatest }" @click="isLatest || turn(1)">{{ t('Next month') }}</button>
     </view>
     <FactRows :facts="sums" />
     <view class="row between">
-      期末余额
+      {{ t('Closing balance') }}
       <AppPrice :value="statement.closing" />
     </view>
-    <button v-if="opensWorkbooks" class="btn soft" :loading="action.isBusy" @click="action.run(save)">导出 Excel</button>
+    <button v-if="opensWorkbooks" class="btn soft" :loading="action.isBusy" @click="action.run(save)">
+      {{ t('Export to Excel') }}
+    </button>
   </view>
 </template>

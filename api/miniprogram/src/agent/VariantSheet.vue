@@ -8,6 +8,7 @@ import EmptyState from '@/components/EmptyState.vue';
 import { call } from '@/lib/api';
 import { usePreview } from '@/lib/preview';
 import { explain } from '@/lib/reasons';
+import { t } from '@/lib/texts';
 import { quoteVariants } from './restocks';
 
 const emit = defineEmits<{ choose: [line: QuoteLine]; close: [] }>();
@@ -23,32 +24,34 @@ found.reload();
 </script>
 
 <template>
-  <AppSheet title="选择商品" @close="emit('close')">
+  <AppSheet :title="t('Choose items')" @close="emit('close')">
     <view class="results">
       <view class="search row">
         <view class="icon i-search dim" />
-        <input v-model="words" class="input" :maxlength="100" placeholder="搜索商品" />
+        <input v-model="words" class="input" :maxlength="100" :placeholder="t('Search products')" />
       </view>
       <view v-if="found.error" class="cell bad" @click="found.reload()">{{ explain(found.error) }}</view>
       <view v-for="product in found.data?.data" :key="product.id">
         <view class="cell" @click="opened = opened === product.id ? undefined : product.id">
           <image class="little thumb" :src="product.picture?.small_url" mode="aspectFill" />
           <view class="grow clamp">{{ product.title }}</view>
-          <view class="small dim">进货价</view>
+          <view class="small dim">{{ t('Agent prices') }}</view>
           <view class="icon i-chevron-down dim" />
         </view>
         <template v-if="opened === product.id">
           <view v-for="line in variants.data" :key="line.sku_id" class="cell">
             <view class="grow small">{{ line.name }}</view>
             <AppPrice :value="line.unit_price" :size="16" />
-            <button class="btn small soft" @click="emit('choose', line)">添加</button>
+            <button class="btn small soft" @click="emit('choose', line)">{{ t('Add') }}</button>
           </view>
           <view v-if="variants.error" class="cell small bad">{{ explain(variants.error) }}</view>
-          <view v-else-if="!variants.data?.length" class="cell small dim">{{ variants.data ? '暂时缺货' : '加载中…' }}</view>
+          <view v-else-if="!variants.data?.length" class="cell small dim">
+            {{ variants.data ? t('Currently out of stock') : t('Loading…') }}
+          </view>
         </template>
       </view>
-      <view v-if="found.data?.has_more" class="cell small dim">更多商品请搜索</view>
-      <EmptyState v-else-if="found.data?.data.length === 0" icon="i-search" text="没有找到商品" />
+      <view v-if="found.data?.has_more" class="cell small dim">{{ t('Search to find more') }}</view>
+      <EmptyState v-else-if="found.data?.data.length === 0" icon="i-search" :text="t('No products found')" />
     </view>
   </AppSheet>
 </template>

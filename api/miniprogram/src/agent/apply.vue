@@ -7,6 +7,7 @@ import { call, requireSession } from '@/lib/api';
 import { replace } from '@/lib/navigation';
 import { useAction, usePage } from '@/lib/page';
 import { invitation, loadCustomer } from '@/lib/session';
+import { t } from '@/lib/texts';
 import RateTable from './RateTable.vue';
 
 const action = useAction();
@@ -28,7 +29,7 @@ const page = usePage(async () => {
 
 async function apply() {
   const name = form.name.trim();
-  if (!name) throw new Error('请填写名称');
+  if (!name) throw new Error(t('Please enter a display name'));
 
   const invite_code = page.data?.offer.is_valid ? invitation.value : undefined;
   await call('POST /me/agent', { body: { name, application: form.application.trim(), invite_code } });
@@ -39,36 +40,51 @@ async function apply() {
 <template>
   <AppScreen :page="page">
     <template v-if="page.data">
-      <view v-if="page.data.agent?.status === 'REJECTED'" class="notice">上次申请未通过：{{ page.data.agent.reason }}</view>
+      <view v-if="page.data.agent?.status === 'REJECTED'" class="notice">
+        {{ t('Your last application was declined: {reason}', { reason: page.data.agent?.reason }) }}
+      </view>
       <template v-if="page.data.agent?.status === 'APPLIED'">
-        <EmptyState icon="i-clock" text="申请已提交，请等待商家审核" button="刷新结果" @act="page.reload()" />
-        <view class="subscribe"><SubscribeButton :scenes="['agent.reviewed']" label="审核后通知我" /></view>
+        <EmptyState
+          icon="i-clock"
+          :text="t('Application sent. The shop will review it.')"
+          :button="t('Check again')"
+          @act="page.reload()" />
+        <view class="subscribe"><SubscribeButton :scenes="['agent.reviewed']" :label="t('Notify me of the decision')" /></view>
       </template>
-      <EmptyState v-else-if="!page.data.offer.applications_open" icon="i-gem" text="店铺暂未开放代理申请" />
+      <EmptyState
+        v-else-if="!page.data.offer.applications_open"
+        icon="i-gem"
+        :text="t('The shop is not taking new agents at the moment')" />
       <template v-else>
         <view class="hero row">
           <view class="grow">
-            <view class="headline">分享好物，赚取佣金</view>
-            <view>好友通过你的分享下单，你就有收益</view>
+            <view class="headline">{{ t('Share and earn') }}</view>
+            <view>{{ t('Earn a commission when friends order through your link') }}</view>
           </view>
           <view class="icon figure i-gem" />
         </view>
         <RateTable :rates="page.data.rates" />
         <view class="card cells">
           <view v-if="page.data.inviter" class="cell">
-            <view class="label">邀请人</view>
+            <view class="label">{{ t('Invited by') }}</view>
             <view class="grow">{{ page.data.inviter }}</view>
           </view>
           <view class="cell">
-            <view class="label">名称</view>
-            <input v-model="form.name" class="input" placeholder="好友会看到这个名称" />
+            <view class="label">{{ t('Display name') }}</view>
+            <input v-model="form.name" class="input" :placeholder="t('Friends see this name')" />
           </view>
           <view class="cell">
-            <textarea v-model="form.application" class="textarea" :maxlength="200" placeholder="介绍一下自己和推广渠道（选填）" />
+            <textarea
+              v-model="form.application"
+              class="textarea"
+              :maxlength="200"
+              :placeholder="t('About you and where you will promote us (optional)')" />
           </view>
         </view>
         <view class="bar">
-          <button class="btn main grow" :class="{ off: action.isBusy }" @click="action.run(apply)">提交申请</button>
+          <button class="btn main grow" :class="{ off: action.isBusy }" @click="action.run(apply)">
+            {{ t('Send application') }}
+          </button>
         </view>
       </template>
     </template>

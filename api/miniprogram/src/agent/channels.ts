@@ -1,24 +1,33 @@
 // The ways in which an agent is paid, and their limits.
 
 import type { Money, PayeeDetails, Withdrawal, WithdrawalTerms } from '@sdk';
+import { t } from '@/lib/texts';
 
 export type Channel = Withdrawal['channel'];
-export type PayeeField = { key: keyof PayeeDetails; label: string };
+export type PayeeField = { key: keyof PayeeDetails; label: string; hint: string };
 
-export const REAL_NAME: PayeeField = { key: 'name', label: '真实姓名' };
+export const realName = (): PayeeField => ({ key: 'name', label: t('Legal name'), hint: t('Enter your legal name') });
 
 /** In the order in which they are offered. */
-export const CHANNELS: Record<Channel, { label: string; icon: string; fields: PayeeField[] }> = {
-  wechat: { label: '微信零钱', icon: 'i-message-circle', fields: [] },
-  alipay: { label: '支付宝', icon: 'i-smartphone', fields: [REAL_NAME, { key: 'number', label: '支付宝账号' }] },
-  bank_transfer: {
-    label: '银行卡',
-    icon: 'i-credit-card',
-    fields: [REAL_NAME, { key: 'number', label: '银行卡号' }, { key: 'bank', label: '开户银行' }],
+export const payoutChannels = (): Record<Channel, { label: string; icon: string; fields: PayeeField[] }> => ({
+  wechat: { label: t('WeChat balance'), icon: 'i-message-circle', fields: [] },
+  alipay: {
+    label: t('Alipay'),
+    icon: 'i-smartphone',
+    fields: [realName(), { key: 'number', label: t('Alipay account'), hint: t('Enter your Alipay account') }],
   },
-  wallet: { label: '店铺余额', icon: 'i-wallet', fields: [] },
-  mock: { label: '测试渠道', icon: 'i-flask-conical', fields: [] },
-};
+  bank_transfer: {
+    label: t('Bank account'),
+    icon: 'i-credit-card',
+    fields: [
+      realName(),
+      { key: 'number', label: t('Bank card number'), hint: t('Enter the card number') },
+      { key: 'bank', label: t('Bank'), hint: t('Enter your bank') },
+    ],
+  },
+  wallet: { label: t('Shop wallet'), icon: 'i-wallet', fields: [] },
+  mock: { label: t('Test payout'), icon: 'i-flask-conical', fields: [] },
+});
 
 /** Returns the stricter of the shop's limits and the channel's. */
 export function limitsOf(terms: WithdrawalTerms, channel: Channel): { min: Money; max: Money } {

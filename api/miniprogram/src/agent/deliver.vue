@@ -10,6 +10,7 @@ import ListEnd from '@/components/ListEnd.vue';
 import { call } from '@/lib/api';
 import { replace } from '@/lib/navigation';
 import { useAction, useList } from '@/lib/page';
+import { t } from '@/lib/texts';
 import { QUANTITY_MAX, agentPath } from './own';
 
 const list = useList(async cursor =>
@@ -27,7 +28,7 @@ onShow(() => addresses.value && offerAddresses());
 
 async function submit() {
   const items = Object.entries(units).flatMap(([sku_id, quantity]) => (quantity ? { sku_id, quantity } : []));
-  if (!items.length) throw new Error('请选择出货数量');
+  if (!items.length) throw new Error(t('Choose how many to deliver'));
 
   await call('POST /agents/{agent_id}/deliveries', {
     path: await agentPath(),
@@ -40,21 +41,21 @@ async function submit() {
 <template>
   <AppScreen :page="list">
     <template v-if="list.data?.length">
-      <view class="notice">记录你从自己库存卖出的商品，货款由你自行收取。</view>
+      <view class="notice">{{ t('Record what you sell from your own stock. You collect the payment yourself.') }}</view>
       <view class="card" @click="offerAddresses">
         <AddressLines :address="recipient">
-          <view class="small dim">选填</view>
+          <view class="small dim">{{ t('Optional') }}</view>
           <view class="icon i-chevron-right dim" />
         </AddressLines>
       </view>
       <view class="card row">
-        <view class="label">备注</view>
-        <input v-model="note" class="input" placeholder="选填" />
+        <view class="label">{{ t('Note') }}</view>
+        <input v-model="note" class="input" :placeholder="t('Optional')" />
       </view>
       <view v-for="stock in list.data" :key="stock.id" class="card row">
         <view class="grow">
           <view class="clamp">{{ stock.name }}</view>
-          <view class="small dim">可用 {{ stock.available }} 件</view>
+          <view class="small dim">{{ t('{n} free to sell', { n: stock.available }) }}</view>
         </view>
         <AppStepper
           :value="units[stock.sku_id] ?? 0"
@@ -63,10 +64,12 @@ async function submit() {
           @change="units[stock.sku_id] = $event" />
       </view>
       <view class="bar">
-        <button class="btn main grow" :class="{ off: action.isBusy }" @click="action.run(submit)">创建出货单</button>
+        <button class="btn main grow" :class="{ off: action.isBusy }" @click="action.run(submit)">
+          {{ t('Create delivery') }}
+        </button>
       </view>
     </template>
-    <ListEnd :list="list" empty="没有可出货的库存" />
+    <ListEnd :list="list" :empty="t('No stock to deliver')" />
     <AddressSheet v-if="addresses" :addresses="addresses" @choose="recipient = $event" @close="addresses = undefined" />
   </AppScreen>
 </template>

@@ -11,9 +11,14 @@ import { dateTime } from '@/lib/format';
 import { replace } from '@/lib/navigation';
 import { confirm, useAction, useList } from '@/lib/page';
 import { ownInviteCode } from '@/lib/session';
+import { t } from '@/lib/texts';
 import { agentPath } from './own';
 
-const STATES: Record<AgentDelivery['status'], string> = { RESERVED: '待发货', SHIPPED: '已发货', CANCELLED: '已取消' };
+const stateNames = (): Record<AgentDelivery['status'], string> => ({
+  RESERVED: t('To ship'),
+  SHIPPED: t('Shipped'),
+  CANCELLED: t('Cancelled'),
+});
 
 const list = useList(async cursor => call('GET /agents/{agent_id}/deliveries', { path: await agentPath(), query: { cursor } }));
 const action = useAction();
@@ -32,7 +37,8 @@ async function take(id: string, step: 'ship' | 'cancel', body = {}) {
 
 const ship = () =>
   take(parcel.id, 'ship', { carrier: parcel.carrier.trim() || undefined, tracking_no: parcel.number.trim() || undefined });
-const cancel = async (id: string) => (await confirm('取消后商品将退回可用库存')) && take(id, 'cancel');
+const cancel = async (id: string) =>
+  (await confirm(t('Cancelling returns the items to your available stock.'))) && take(id, 'cancel');
 </script>
 
 <template>
@@ -40,7 +46,7 @@ const cancel = async (id: string) => (await confirm('取消后商品将退回可
     <view v-for="one in list.data" :key="one.id" class="card stack">
       <view class="row between">
         <view class="small dim">{{ dateTime(one.created_at) }}</view>
-        <view class="accent">{{ STATES[one.status] }}</view>
+        <view class="accent">{{ stateNames()[one.status] }}</view>
       </view>
       <view v-for="line in one.lines" :key="line.sku_id" class="row">
         <view class="grow">{{ line.name }}</view>
@@ -49,29 +55,31 @@ const cancel = async (id: string) => (await confirm('取消后商品将退回可
       <AddressLines v-if="one.recipient" :address="one.recipient" />
       <FactRows
         :facts="[
-          ['快递公司', one.carrier],
-          ['快递单号', one.tracking_no],
-          ['备注', one.note],
+          [t('Carrier'), one.carrier],
+          [t('Tracking number'), one.tracking_no],
+          [t('Note'), one.note],
         ]" />
       <view v-if="one.status === 'RESERVED'" class="row flush-right">
-        <button class="btn small" @click="cancel(one.id)">取消出货</button>
-        <button class="btn small main" @click="open(one.id)">发货</button>
+        <button class="btn small" @click="cancel(one.id)">{{ t('Cancel delivery') }}</button>
+        <button class="btn small main" @click="open(one.id)">{{ t('Ship') }}</button>
       </view>
     </view>
-    <ListEnd :list="list" empty="还没有出货记录" />
+    <ListEnd :list="list" :empty="t('No deliveries yet')" />
     <view v-if="ownInviteCode" class="bar">
-      <button class="btn main grow" @click="replace('/agent/deliver')">新建出货</button>
+      <button class="btn main grow" @click="replace('/agent/deliver')">{{ t('New delivery') }}</button>
     </view>
-    <AppSheet v-if="parcel.id" title="发货" @close="parcel.id = ''">
+    <AppSheet v-if="parcel.id" :title="t('Ship')" @close="parcel.id = ''">
       <view class="cell">
-        <view class="label">快递公司</view>
-        <input v-model="parcel.carrier" class="input" :maxlength="60" placeholder="当面交付可不填" />
+        <view class="label">{{ t('Carrier') }}</view>
+        <input v-model="parcel.carrier" class="input" :maxlength="60" :placeholder="t('Leave empty if in person')" />
       </view>
       <view class="cell">
-        <view class="label">快递单号</view>
-        <input v-model="parcel.number" class="input" :maxlength="60" placeholder="选填" />
+        <view class="label">{{ t('Tracking number') }}</view>
+        <input v-model="parcel.number" class="input" :maxlength="60" :placeholder="t('Optional')" />
       </view>
-      <template #footer><button class="btn main" :class="{ off: action.isBusy }" @click="ship">确认发货</button></template>
+      <template #footer>
+        <button class="btn main" :class="{ off: action.isBusy }" @click="ship">{{ t('Confirm shipment') }}</button>
+      </template>
     </AppSheet>
   </AppScreen>
 </template>

@@ -7,28 +7,29 @@ import TabRow from '@/components/TabRow.vue';
 import { call } from '@/lib/api';
 import { money } from '@/lib/format';
 import { useTabs } from '@/lib/tabs';
+import { t } from '@/lib/texts';
 import MonthSums from './MonthSums.vue';
 import { agentPath } from './own';
 import RecordRow from './RecordRow.vue';
 
-const CAUSES: Record<BalanceEntry['cause'], string> = {
-  RELEASED: '佣金结算',
-  REVERSED: '佣金扣回',
-  WITHDRAWAL_REQUESTED: '申请提现',
-  WITHDRAWAL_RETURNED: '提现退回',
-  WITHDRAWN: '提现到账',
-  ADJUSTED: '商家调整',
-  SET_OFF: '抵扣应退佣金',
-};
+const causeNames = (): Record<BalanceEntry['cause'], string> => ({
+  RELEASED: t('Commission released'),
+  REVERSED: t('Commission reversed'),
+  WITHDRAWAL_REQUESTED: t('Withdrawal requested'),
+  WITHDRAWAL_RETURNED: t('Withdrawal returned'),
+  WITHDRAWN: t('Withdrawal paid'),
+  ADJUSTED: t('Adjusted by the shop'),
+  SET_OFF: t('Set off against commission owed'),
+});
 
-const TABS = [{ label: '全部' }, { label: '月账单', isMonthly: true }];
+const tabsOf = () => [{ label: t('All') }, { label: t('Monthly statement'), isMonthly: true }];
 
 /** The shop's time zone decides which month is the present one. */
 const presentMonth = ref<string>();
 const statement = shallowRef<AgentStatement>();
 let month: string | undefined;
 
-const { list, current, select } = useTabs(TABS, async ({ isMonthly }, cursor, { currency }) => {
+const { tabs, list, current, select } = useTabs(tabsOf, async ({ isMonthly }, cursor, { currency }) => {
   const path = await agentPath();
   if (!isMonthly) return call('GET /agents/{agent_id}/balance/entries', { path, query: { cursor, currency } });
 
@@ -49,21 +50,21 @@ const valueOf = ({ change, amount }: BalanceEntry) =>
 </script>
 
 <template>
-  <TabRow :tabs="TABS" :current="current" @select="select" />
+  <TabRow :tabs="tabs" :current="current" @select="select" />
   <AppScreen :page="list">
     <MonthSums
-      v-if="statement && TABS[current].isMonthly"
+      v-if="statement && tabs[current].isMonthly"
       :statement="statement"
       :is-latest="statement.month === presentMonth"
       @choose="show" />
     <view v-for="one in list.data" :key="one.id" class="card">
       <RecordRow
-        :title="CAUSES[one.cause]"
+        :title="causeNames()[one.cause]"
         :at="one.booked_at"
         :value="valueOf(one)"
-        :state="`结余 ${money(one.balance)}`"
+        :state="t('New balance {amount}', { amount: money(one.balance) })"
         :note="one.reason" />
     </view>
-    <ListEnd :list="list" empty="暂无收支记录" />
+    <ListEnd :list="list" :empty="t('No transactions yet')" />
   </AppScreen>
 </template>

@@ -8,6 +8,7 @@ import { money } from '@/lib/format';
 import { go, replace } from '@/lib/navigation';
 import { usePage } from '@/lib/page';
 import { loadCustomer } from '@/lib/session';
+import { t } from '@/lib/texts';
 import { headcount } from './own';
 import RateTable from './RateTable.vue';
 
@@ -32,22 +33,22 @@ const figures = computed(() => {
 
   const { pending, frozen, withdrawing, totals } = page.data.balance;
   return [
-    ['待结算', money({ ...pending, amount: pending.amount + frozen.amount })],
-    ['提现中', money(withdrawing)],
-    ['累计已提现', money({ ...pending, amount: totals.withdrawn_minor })],
+    [t('Pending'), money({ ...pending, amount: pending.amount + frozen.amount })],
+    [t('Being paid out'), money(withdrawing)],
+    [t('Total paid out'), money({ ...pending, amount: totals.withdrawn_minor })],
   ];
 });
 
 const links = computed(() =>
   [
-    { label: '推广海报', icon: 'i-qr-code', path: '/agent/invite', needsActive: true },
-    { label: '佣金明细', icon: 'i-coins', path: '/agent/commissions' },
-    { label: '收支明细', icon: 'i-receipt-text', path: `/agent/entries?currency=${currency.value}` },
-    { label: '提现记录', icon: 'i-wallet', path: '/agent/withdrawals' },
-    { label: '我的团队', icon: 'i-users-round', path: '/agent/team' },
-    { label: '我的库存', icon: 'i-warehouse', path: '/agent/stock' },
-    { label: '我要进货', icon: 'i-package-plus', path: '/agent/restock', needsActive: true },
-    { label: '出货记录', icon: 'i-truck', path: '/agent/deliveries' },
+    { label: t('Poster'), icon: 'i-qr-code', path: '/agent/invite', needsActive: true },
+    { label: t('Commissions'), icon: 'i-coins', path: '/agent/commissions' },
+    { label: t('Statement'), icon: 'i-receipt-text', path: `/agent/entries?currency=${currency.value}` },
+    { label: t('Withdrawals'), icon: 'i-wallet', path: '/agent/withdrawals' },
+    { label: t('My team'), icon: 'i-users-round', path: '/agent/team' },
+    { label: t('My stock'), icon: 'i-warehouse', path: '/agent/stock' },
+    { label: t('New restock'), icon: 'i-package-plus', path: '/agent/restock', needsActive: true },
+    { label: t('Deliveries'), icon: 'i-truck', path: '/agent/deliveries' },
   ].filter(link => page.data?.isActive || !link.needsActive),
 );
 
@@ -61,17 +62,28 @@ function show(code: string) {
   <AppScreen :page="page">
     <template v-if="page.data">
       <view v-if="page.data.unconfirmed" class="notice" @click="go('/agent/withdrawals')">
-        有 {{ page.data.unconfirmed }} 笔提现等待你确认，点此处理
+        {{
+          t('{n} withdrawal needs your confirmation. Tap to open.|{n} withdrawals need your confirmation. Tap to open.', {
+            n: page.data.unconfirmed,
+          })
+        }}
       </view>
-      <view v-if="!page.data.isActive" class="notice">代理资格已停用，不能再推广和进货，已有的佣金仍可提现。</view>
+      <view v-if="!page.data.isActive" class="notice">
+        {{ t('You are not an active agent, so you cannot invite or restock. You can still withdraw your commissions.') }}
+      </view>
       <view v-if="page.data.balance.owed.amount" class="notice">
-        因订单退款需退回佣金 {{ money(page.data.balance.owed) }}，将从之后的佣金中扣除。
+        {{
+          t('You owe {amount} because orders were refunded. Your next commissions settle this.', {
+            amount: money(page.data.balance.owed),
+          })
+        }}
       </view>
       <view class="hero">
         <view class="headline clamp">{{ page.data.agent.name }}</view>
         <view class="small">
-          {{ page.data.agent.tier_name ?? '代理' }} · 客户 {{ headcount(page.data.agent.buyers) }} 人 · 团队
-          {{ headcount(page.data.agent.team) }} 人
+          {{ page.data.agent.tier_name ?? t('Agent') }} ·
+          {{ t('Buyers: {count}', { count: headcount(page.data.agent.buyers) }) }} ·
+          {{ t('Team: {count}', { count: headcount(page.data.agent.team) }) }}
         </view>
       </view>
       <view class="card cells">
@@ -87,10 +99,10 @@ function show(code: string) {
         </view>
         <view class="cell">
           <view class="grow">
-            <view class="dim">可提现佣金</view>
+            <view class="dim">{{ t('Available to withdraw') }}</view>
             <AppPrice :value="page.data.balance.available" :size="32" />
           </view>
-          <button class="btn main" @click="go('/agent/withdraw', { currency })">提现</button>
+          <button class="btn main" @click="go('/agent/withdraw', { currency })">{{ t('Withdraw') }}</button>
         </view>
         <view class="cell">
           <view v-for="figure in figures" :key="figure[0]" class="grow centre">

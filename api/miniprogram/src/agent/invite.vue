@@ -9,6 +9,7 @@ import { explainRefusal } from '@/lib/permissions';
 import { ownInviteCode } from '@/lib/session';
 import { useShare } from '@/lib/share';
 import { accent, loadShop, shop } from '@/lib/shop';
+import { t } from '@/lib/texts';
 import { hosts, platform } from '@/platform';
 import { drawPoster } from './poster';
 
@@ -26,7 +27,8 @@ async function posterOf(agent_id: string, agentName: string, pictureUrl?: string
   const code = await call('GET /agents/{agent_id}/mini-program-code', { path: { agent_id }, query });
 
   await canvasReady;
-  const hint = hosts.wechat ? '长按识别小程序码' : `打开${platform?.title ?? '手机'}扫一扫`;
+  const scan = platform ? t('Scan with {app}', { app: platform.title }) : t('Scan with your phone');
+  const hint = hosts.wechat ? t('Press and hold the code') : scan;
   return drawPoster({
     shopName: shop.value?.name ?? '',
     agentName,
@@ -44,7 +46,7 @@ const page = usePage(
       call('GET /storefront/products', { query: { limit: 5 } }),
       loadShop(),
     ]);
-    if (agent.status !== 'ACTIVE') throw new Error('代理资格生效后才能推广');
+    if (agent.status !== 'ACTIVE') throw new Error(t('Only active agents can invite buyers'));
 
     ownInviteCode.value = agent.invite_code;
     const pictures = products.data.flatMap(product => product.picture ?? []);
@@ -56,7 +58,7 @@ const page = usePage(
 );
 
 useShare(() => ({
-  title: `${page.data?.agent.name ?? '好友'}邀请你逛逛${shop.value?.name}`,
+  title: t('{name} invites you to {shop}', { name: page.data?.agent.name ?? t('A friend'), shop: shop.value?.name }),
   imageUrl: page.data?.pictures[chosen.value]?.medium_url,
 }));
 
@@ -66,7 +68,7 @@ function choose(at: number) {
 }
 
 function save(filePath: string) {
-  const options = { filePath, success: () => toast('已保存到相册'), fail: explainRefusal };
+  const options = { filePath, success: () => toast(t('Saved to your photos')), fail: explainRefusal };
   if (hosts.wechat) hosts.wechat.saveImageToPhotosAlbum(options);
   else uni.saveImageToPhotosAlbum(options);
 }
@@ -82,7 +84,7 @@ function save(filePath: string) {
           :class="{ off: action.isBusy }"
           :src="page.data.poster"
           show-menu-by-longpress
-          aria-label="我的海报" />
+          :aria-label="t('My poster')" />
         <view v-if="page.data.pictures.length > 1" class="choices row">
           <image
             v-for="(one, at) in page.data.pictures"
@@ -97,20 +99,22 @@ function save(filePath: string) {
       <EmptyState
         v-else
         icon="i-qr-code"
-        text="海报暂时无法生成，可以先分享给好友"
-        button="重新生成"
+        :text="t('The poster could not be made. You can still share with friends.')"
+        :button="t('Create again')"
         @act="action.run(page.reload)" />
       <view class="card stack tight">
         <view class="row" @click="copy(page.data.agent.invite_code)">
-          <view class="grow">我的邀请码</view>
+          <view class="grow">{{ t('My invite code') }}</view>
           <view class="title">{{ page.data.agent.invite_code }}</view>
-          <view class="tag">复制</view>
+          <view class="tag">{{ t('Copy') }}</view>
         </view>
-        <view class="small dim">新客户扫码或打开你分享的任意页面，登录后即与你绑定。</view>
+        <view class="small dim">
+          {{ t('New buyers become yours when they scan your code or open any page you share, and then sign in.') }}
+        </view>
       </view>
       <view class="bar">
-        <button v-if="page.data.poster" class="btn soft grow" @click="save(page.data.poster)">保存海报</button>
-        <button class="btn main grow" open-type="share">分享给好友</button>
+        <button v-if="page.data.poster" class="btn soft grow" @click="save(page.data.poster)">{{ t('Save poster') }}</button>
+        <button class="btn main grow" open-type="share">{{ t('Share with friends') }}</button>
       </view>
     </template>
   </AppScreen>

@@ -2,7 +2,9 @@
 
 import type { Headcount } from '@sdk';
 import { call, requireSession } from '@/lib/api';
+import { localNumber } from '@/lib/format';
 import { customer } from '@/lib/session';
+import { t } from '@/lib/texts';
 
 /** Maximum quantity of a line of a restock or a delivery. */
 export const QUANTITY_MAX = 99_999;
@@ -13,5 +15,6 @@ export async function agentPath(): Promise<{ agent_id: string }> {
 }
 
 export const headcount = (count?: Headcount | null): string => `${count?.value ?? 0}${count?.exact === false ? '+' : ''}`;
-export const percent = (bps: number): string => `${bps / 100}%`;
-export const levelName = (level: number): string => ['自购返利', '一级佣金', '二级佣金', '三级佣金'][level];
+export const percent = (bps: number): string => `${localNumber(bps / 100)}%`;
+export const levelName = (level: number): string =>
+  [t('Own purchase rebate'), t('Level 1 commission'), t('Level 2 commission'), t('Level 3 commission')][level];

@@ -1,5 +1,7 @@
 // Draws an agent's poster on the page's canvas `#poster`.
 
+import { t } from '@/lib/texts';
+
 type Canvas = WechatMiniprogram.Canvas;
 type Picture = WechatMiniprogram.Image;
 type Pen = WechatMiniprogram.CanvasRenderingContext.CanvasRenderingContext2D;
@@ -91,7 +93,7 @@ export async function drawPoster({ shopName, agentName, hint, accent, codeUrl, p
 
   write(pen, shopName, 825, 'bold 44px', '#1f2329');
   write(pen, agentName, 895, '30px', '#1f2329');
-  write(pen, '邀请你来逛逛', 940, '30px', '#1f2329');
+  write(pen, t('Come and have a look'), 940, '30px', '#1f2329');
   write(pen, hint, 1_015, '24px', '#737780');
   return saved(canvas);
 }

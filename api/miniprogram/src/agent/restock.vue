@@ -13,6 +13,7 @@ import { replace } from '@/lib/navigation';
 import { useAction, usePage } from '@/lib/page';
 import { usePreview } from '@/lib/preview';
 import { explain } from '@/lib/reasons';
+import { t } from '@/lib/texts';
 import { platform } from '@/platform';
 import { QUANTITY_MAX, agentPath } from './own';
 import { quoteRestock } from './restocks';
@@ -25,16 +26,17 @@ const sheet = ref<'variants' | 'addresses'>();
 const methodId = ref<string>();
 const payment = ref<PaymentMethod>();
 
+const paymentNames = () => ({ [platform?.name ?? '']: platform?.title, balance: t('Wallet'), bank_transfer: t('Bank transfer') });
+
 const page = usePage(async () => {
   const [book, checkout] = await Promise.all([call('GET /me/addresses'), call('GET /storefront/checkout')]);
-  const labels = { [platform?.name ?? '']: platform?.title, balance: '余额', bank_transfer: '银行转账' };
   const payments = [...checkout.payment_methods, checkout.bank_details && 'bank_transfer'].filter(
-    id => labels[id],
+    id => paymentNames()[id],
   ) as PaymentMethod[];
 
   address.value ??= (book.data.find(one => one.is_default) ?? book.data[0])?.address;
   payment.value ??= payments[0];
-  return { addresses: book.data, payments, labels };
+  return { addresses: book.data, payments };
 });
 
 function purchase() {
@@ -48,7 +50,7 @@ const priceOf = (line: QuoteLine) => (quote.value?.lines.find(one => one.sku_id 
 
 function shortageOf({ sku_id }: QuoteLine): string | undefined {
   const shortage = quote.value?.shortages.find(one => one.sku_id === sku_id);
-  return shortage && `库存不足，仅剩 ${shortage.available} 件`;
+  return shortage && t('Not enough stock: only {n} left', { n: shortage.available });
 }
 
 function add(line: QuoteLine) {
@@ -63,7 +65,7 @@ function setQuantity(line: QuoteLine, quantity: number) {
 
 async function submit() {
   const wanted = purchase();
-  if (!wanted) throw new Error(address.value ? '请添加商品' : '请选择收货地址');
+  if (!wanted) throw new Error(address.value ? t('Please add items') : t('Please choose a delivery address'));
   if (!quote.value) return quotes.reload();
 
   const { totals, shipping_method } = quote.value;
@@ -99,18 +101,18 @@ async function submit() {
           :price="priceOf(line)">
           <AppStepper :value="line.quantity" :min="0" :max="QUANTITY_MAX" @change="setQuantity(line, $event)" />
         </GoodsLine>
-        <button class="btn soft" @click="sheet = 'variants'">添加商品</button>
-        <view class="small dim centre">按代理价进货，确认收货后计入你的库存</view>
+        <button class="btn soft" @click="sheet = 'variants'">{{ t('Add items') }}</button>
+        <view class="small dim centre">{{ t('You pay agent prices. Items enter your stock when you confirm receipt.') }}</view>
       </view>
       <view class="card cells">
         <view class="cell wrap">
-          <view class="grow">支付方式</view>
+          <view class="grow">{{ t('Payment method') }}</view>
           <view v-for="id in page.data.payments" :key="id" class="chip" :class="{ on: id === payment }" @click="payment = id">
-            {{ page.data.labels[id] }}
+            {{ paymentNames()[id] }}
           </view>
         </view>
         <view v-if="quote?.shipping_method" class="cell wrap">
-          <view class="grow">配送方式</view>
+          <view class="grow">{{ t('Delivery method') }}</view>
           <view
             v-for="(one, at) in quotes.data"
             :key="at"
@@ -124,11 +126,13 @@ async function submit() {
       <view v-if="quote" class="card"><BillTotals :bill="quote" /></view>
       <view class="bar">
         <view v-if="quote" class="grow">
-          合计
+          {{ t('Total') }}
           <AppPrice :value="quote.totals.grand_total" />
         </view>
         <view v-else class="grow small bad">{{ quotes.error ? explain(quotes.error) : '' }}</view>
-        <button class="btn main" :class="{ off: action.isBusy || !quote }" @click="action.run(submit)">提交订单</button>
+        <button class="btn main" :class="{ off: action.isBusy || !quote }" @click="action.run(submit)">
+          {{ t('Place order') }}
+        </button>
       </view>
       <VariantSheet v-if="sheet === 'variants'" @choose="add" @close="sheet = undefined" />
       <AddressSheet

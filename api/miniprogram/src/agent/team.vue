@@ -6,33 +6,39 @@ import AppScreen from '@/components/AppScreen.vue';
 import ListEnd from '@/components/ListEnd.vue';
 import TabRow from '@/components/TabRow.vue';
 import { call } from '@/lib/api';
-import { dateTime } from '@/lib/format';
+import { day } from '@/lib/format';
 import { go } from '@/lib/navigation';
 import type { ListPage } from '@/lib/page';
 import { ownInviteCode } from '@/lib/session';
 import { useTabs } from '@/lib/tabs';
+import { t } from '@/lib/texts';
 import { agentPath, headcount } from './own';
 
-const TABS = [
-  { label: '下级代理', empty: '你的客户成为代理后，会加入你的团队' },
-  { label: '我的客户', empty: '还没有客户，去邀请好友吧' },
+const tabsOf = () => [
+  { label: t('My agents'), empty: t('Buyers who become agents join your team'), isTeam: true },
+  { label: t('My buyers'), empty: t('No buyers yet. Invite your friends.') },
 ];
 
 const parentName = ref<string>();
-const { list, current, select } = useTabs(
-  TABS,
+const { tabs, list, current, select } = useTabs(
+  tabsOf,
   async (tab, cursor, { parent, name }): Promise<ListPage<AgentBuyer & Partial<TeamMember>>> => {
     parentName.value = name;
     const path = await agentPath();
-    if (tab === TABS[0]) return call('GET /agents/{agent_id}/team', { path, query: { cursor, parent_id: parent } });
+    if (tab.isTeam) return call('GET /agents/{agent_id}/team', { path, query: { cursor, parent_id: parent } });
     return call('GET /agents/{agent_id}/buyers', { path, query: { cursor } });
   },
 );
+
+function sinceOf({ id, created_at }: AgentBuyer & Partial<TeamMember>): string {
+  const date = day(created_at);
+  return id ? t('Joined on {date}', { date }) : t('Registered on {date}', { date });
+}
 </script>
 
 <template>
-  <view v-if="parentName" class="head dim">{{ parentName }}的下级代理</view>
-  <TabRow v-else :tabs="TABS" :current="current" @select="select" />
+  <view v-if="parentName" class="head dim">{{ t('Team of {name}', { name: parentName }) }}</view>
+  <TabRow v-else :tabs="tabs" :current="current" @select="select" />
   <AppScreen :page="list">
     <view class="card cells">
       <view
@@ -44,20 +50,22 @@ const { list, current, select } = useTabs(
         <view class="grow">
           <view>
             {{ person.name }}
-            <text v-if="person.status === 'INACTIVE'" class="tag">已停用</text>
+            <text v-if="person.status === 'INACTIVE'" class="tag">{{ t('Inactive') }}</text>
             <text v-else-if="person.tier" class="tag">{{ person.tier_name }}</text>
           </view>
-          <view class="small dim">{{ dateTime(person.created_at).slice(0, 10) }} {{ person.id ? '加入' : '注册' }}</view>
+          <view class="small dim">{{ sinceOf(person) }}</view>
         </view>
         <view v-if="person.id" class="small dim right">
-          <view>客户 {{ headcount(person.buyers) }} 人</view>
-          <view v-if="person.team">团队 {{ headcount(person.team) }} 人</view>
+          <view>{{ t('Buyers: {count}', { count: headcount(person.buyers) }) }}</view>
+          <view v-if="person.team">{{ t('Team: {count}', { count: headcount(person.team) }) }}</view>
         </view>
         <view v-if="person.team?.value" class="icon i-chevron-right dim" />
       </view>
     </view>
-    <ListEnd :list="list" :empty="TABS[current].empty" />
-    <view v-if="ownInviteCode" class="bar"><button class="btn main grow" @click="go('/agent/invite')">邀请好友</button></view>
+    <ListEnd :list="list" :empty="tabs[current].empty" />
+    <view v-if="ownInviteCode" class="bar">
+      <button class="btn main grow" @click="go('/agent/invite')">{{ t('Invite friends') }}</button>
+    </view>
   </AppScreen>
 </template>
 

@@ -7,32 +7,39 @@ import { call } from '@/lib/api';
 import { money } from '@/lib/format';
 import { confirm, toast, useAction, useList } from '@/lib/page';
 import { usePolling } from '@/lib/polling';
+import { t } from '@/lib/texts';
 import { hosts } from '@/platform';
-import { CHANNELS } from './channels';
+import { payoutChannels } from './channels';
 import { agentPath } from './own';
 import RecordRow from './RecordRow.vue';
 
-const STATES: Record<Withdrawal['status'], string> = {
-  REQUESTED: '审核中',
-  APPROVED: '待打款',
-  PAYING: '打款中',
-  PAID: '已到账',
-  REJECTED: '未通过',
-  FAILED: '打款失败',
-  CANCELLED: '已撤销',
-};
+const stateNames = (): Record<Withdrawal['status'], string> => ({
+  REQUESTED: t('In review'),
+  APPROVED: t('Awaiting payout'),
+  PAYING: t('Payout under way'),
+  PAID: t('Money received'),
+  REJECTED: t('Declined'),
+  FAILED: t('Payout failed'),
+  CANCELLED: t('Request cancelled'),
+});
 
 const list = useList(async cursor => call('GET /withdrawals', { query: { ...(await agentPath()), cursor } }));
 const poll = usePolling(list, () => list.data?.some(one => one.status === 'PAYING'));
 const action = useAction();
 
 const titleOf = ({ channel, account }: Withdrawal) =>
-  `提现到${CHANNELS[channel].label} ${(channel !== 'wechat' && account?.number) || ''}`;
+  t('Withdrawal to {method} {number}', {
+    method: payoutChannels()[channel].label,
+    number: (channel !== 'wechat' && account?.number) || '',
+  });
 
 function noteOf({ status, reason, closed_by, fee, payout }: Withdrawal): string {
-  if (status === 'FAILED' && !closed_by) return '微信转账未完成或未及时确认，金额已退回可提现佣金';
-  if (['FAILED', 'REJECTED', 'CANCELLED'].includes(status)) return `金额已退回可提现佣金${reason ? `。原因：${reason}` : ''}`;
-  return fee.amount ? `手续费 ${money(fee)}，实际到账 ${money(payout)}` : '';
+  if (status === 'FAILED' && !closed_by)
+    return t('The WeChat transfer failed or was not confirmed in time. The money is back in your balance.');
+  if (['FAILED', 'REJECTED', 'CANCELLED'].includes(status)) {
+    return reason ? t('The money is back in your balance. Reason: {reason}', { reason }) : t('The money is back in your balance');
+  }
+  return fee.amount ? t('Fee {fee}, you receive {amount}', { fee: money(fee), amount: money(payout) }) : '';
 }
 
 async function take({ id }: Withdrawal, step: 'cancel' | 'confirm-account', question: string) {
@@ -44,15 +51,21 @@ async function take({ id }: Withdrawal, step: 'cancel' | 'confirm-account', ques
 
 function confirmAccount(one: Withdrawal) {
   const account = [one.account?.name, one.account?.bank, one.account?.number].filter(Boolean).join(' ');
-  return take(one, 'confirm-account', `这笔提现由他人代为申请。${account} 是你本人的账户吗？`);
+  return take(
+    one,
+    'confirm-account',
+    t('Someone requested this withdrawal for you. Is {account} your own account?', { account }),
+  );
 }
 
 /** WeChat's `success` only means that its page was shown. The shop learns whether the money has arrived. */
 function collect({ mchId, appId, package: details }: Record<string, string>) {
-  if (!hosts.wechat || appId !== BUILD.appId) return toast('请在微信中，回到申请这笔提现的公众号或小程序确认收款');
-  if (!hosts.wechat.requestMerchantTransfer) return toast('请升级微信后再确认收款');
+  if (!hosts.wechat || appId !== BUILD.appId)
+    return toast(t('Confirm the transfer in WeChat, in the official account or mini program where you requested it.'));
+  if (!hosts.wechat.requestMerchantTransfer) return toast(t('Update WeChat to confirm the transfer'));
 
-  const fail = ({ errMsg }: { errMsg: string }) => errMsg.includes('cancel') || toast('未能打开收款页面，请重试');
+  const fail = ({ errMsg }: { errMsg: string }) =>
+    errMsg.includes('cancel') || toast(t('Could not open the transfer. Please try again.'));
   hosts.wechat.requestMerchantTransfer({ mchId, appId, package: details, success: poll, fail });
 }
 </script>
@@ -64,20 +77,24 @@ function collect({ mchId, appId, package: details }: Record<string, string>) {
         :title="titleOf(one)"
         :at="one.created_at"
         :value="money(one.amount)"
-        :state="one.action ? '待确认收款' : STATES[one.status]"
+        :state="one.action ? t('Awaiting your confirmation') : stateNames()[one.status]"
         :note="noteOf(one)" />
       <template v-if="one.status === 'REQUESTED'">
         <view class="row flush-right">
-          <button class="btn small" @click="take(one, 'cancel', '确定撤销这笔提现吗？')">撤销</button>
-          <button v-if="one.is_account_unconfirmed" class="btn small main" @click="confirmAccount(one)">核对账户</button>
+          <button class="btn small" @click="take(one, 'cancel', t('Cancel this withdrawal request?'))">
+            {{ t('Call off') }}
+          </button>
+          <button v-if="one.is_account_unconfirmed" class="btn small main" @click="confirmAccount(one)">
+            {{ t('Check account') }}
+          </button>
         </view>
-        <SubscribeButton :scenes="['withdrawal.reviewed']" label="审核后通知我" />
+        <SubscribeButton :scenes="['withdrawal.reviewed']" :label="t('Notify me of the decision')" />
       </template>
       <view v-if="one.action" class="row">
-        <view class="small accent grow">24 小时内未确认，将退回可提现佣金</view>
-        <button class="btn small main" @click="collect(one.action)">确认收款</button>
+        <view class="small accent grow">{{ t('Confirm within 24 hours, or the money returns to your balance') }}</view>
+        <button class="btn small main" @click="collect(one.action)">{{ t('Confirm transfer') }}</button>
       </view>
     </view>
-    <ListEnd :list="list" empty="还没有提现记录" />
+    <ListEnd :list="list" :empty="t('No withdrawals yet')" />
   </AppScreen>
 </template>

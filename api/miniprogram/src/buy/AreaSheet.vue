@@ -2,6 +2,7 @@
 <script setup lang="ts">
 import { computed, ref } from 'vue';
 import AppSheet from '@/components/AppSheet.vue';
+import { t } from '@/lib/texts';
 import { AREAS } from './generated/areas';
 
 const emit = defineEmits<{ close: []; choose: [names: string[]] }>();
@@ -27,14 +28,14 @@ function choose(area: { code: string; name: string }) {
 </script>
 
 <template>
-  <AppSheet title="所在地区" @close="emit('close')">
+  <AppSheet :title="t('Area')" @close="emit('close')">
     <view class="cell wrap">
       <view v-for="(one, at) in path" :key="one.code" class="chip on" @click="path.splice(at)">{{ one.name }}</view>
-      <view class="dim">请选择{{ ['省份', '城市', '区县'][path.length] }}</view>
+      <view class="dim">{{ [t('Choose a province'), t('Choose a city'), t('Choose a district')][path.length] }}</view>
     </view>
     <view class="areas centre">
       <view v-for="one in choices" :key="one.code" class="chip" @click="choose(one)">{{ one.name }}</view>
-      <view v-if="path.length === 2" class="chip" @click="finish">其他区县</view>
+      <view v-if="path.length === 2" class="chip" @click="finish">{{ t('Other district') }}</view>
     </view>
   </AppSheet>
 </template>

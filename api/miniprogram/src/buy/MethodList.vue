@@ -1,5 +1,6 @@
 <script setup lang="ts">
 import AppTick from '@/components/AppTick.vue';
+import { t } from '@/lib/texts';
 import type { Method } from './methods';
 
 defineProps<{ methods: Method[]; chosen?: string }>();
@@ -14,6 +15,6 @@ const emit = defineEmits<{ choose: [id: string] }>();
       <text class="grow small dim">{{ one.note }}</text>
       <AppTick :checked="one.id === chosen" />
     </view>
-    <view v-if="!chosen" class="cell bad">暂无可用的支付方式，请联系商家</view>
+    <view v-if="!chosen" class="cell bad">{{ t('No payment method is available. Please contact the shop.') }}</view>
   </view>
 </template>

@@ -7,6 +7,7 @@ import { call } from '@/lib/api';
 import { addressText, regionOf } from '@/lib/format';
 import { back } from '@/lib/navigation';
 import { confirm, toast, useAction, usePage } from '@/lib/page';
+import { t } from '@/lib/texts';
 import AreaSheet from './AreaSheet.vue';
 import { chosenAddressId } from './chosen-address';
 import { readPasted } from './pasted-address';
@@ -45,21 +46,26 @@ function setArea([province, city, district = '']: string[]) {
 
 function recognise() {
   const found = readPasted(pasted.value);
-  if (!found) return toast('未识别到城市，请在上方填写');
+  if (!found) return toast(t('No city was found. Please fill in the form above.'));
 
   setArea(found.area);
   Object.assign(form, { name: found.name || form.name, phone: found.phone || form.phone, line1: found.line1 });
-  toast('已填入，请核对');
+  toast(t('Filled in. Please check.'));
 }
 
 async function save() {
-  const needed = { 收货人: form.name, 手机号: form.phone, 所在地区: form.city, 详细地址: form.line1 };
-  const missing = Object.entries(needed).find(([, value]) => !value.trim());
-  if (missing) return toast(`请填写${missing[0]}`);
+  const needed = [
+    { value: form.name, request: t('Please enter the recipient.') },
+    { value: form.phone, request: t('Please enter a mobile number.') },
+    { value: form.city, request: t('Please choose the area.') },
+    { value: form.line1, request: t('Please enter the street address.') },
+  ];
+  const missing = needed.find(({ value }) => !value.trim());
+  if (missing) return toast(missing.request);
 
   const digits = form.phone.replace(/[^\d+]/g, '');
   const isMainlandMobile = form.country === 'CN' && digits.startsWith('1');
-  if (isMainlandMobile && digits.length !== 11) return toast('手机号应为 11 位数字');
+  if (isMainlandMobile && digits.length !== 11) return toast(t('The mobile number must have 11 digits.'));
 
   const { id, knownIds } = page.data!;
   const body = { address: form, is_default: isDefault.value };
@@ -71,7 +77,7 @@ async function save() {
 }
 
 async function remove() {
-  if (!(await confirm('删除这个地址？'))) return;
+  if (!(await confirm(t('Delete this address?')))) return;
 
   await call('DELETE /me/addresses/{address_id}', { path: { address_id: page.data!.id! } });
   back();
@@ -82,40 +88,44 @@ async function remove() {
   <AppScreen :page="page">
     <view class="card cells">
       <view class="cell">
-        <view class="label">收货人</view>
-        <input v-model="form.name" class="input" :maxlength="40" placeholder="姓名" />
+        <view class="label">{{ t('Recipient') }}</view>
+        <input v-model="form.name" class="input" :maxlength="40" :placeholder="t('Name')" />
       </view>
-      <view class="cell" aria-label="手机号">
-        <view class="label">手机号</view>
-        <input v-model="form.phone" class="input" :maxlength="24" placeholder="港澳台号码请加区号，如 +852" />
+      <view class="cell" :aria-label="t('Mobile number')">
+        <view class="label">{{ t('Mobile number') }}</view>
+        <input v-model="form.phone" class="input" :maxlength="24" :placeholder="t('Add any prefix, e.g. +852')" />
       </view>
       <view class="cell" @click="isPicking = true">
-        <view class="label">所在地区</view>
+        <view class="label">{{ t('Area') }}</view>
         <view class="grow" :class="{ dim: !form.city }">
-          {{ addressText({ region: form.region, city: form.city, district: form.district }) || '省、市、区' }}
+          {{ addressText({ region: form.region, city: form.city, district: form.district }) || t('Province, city, district') }}
         </view>
         <view class="icon dim i-chevron-right" />
       </view>
       <view class="cell">
-        <view class="label">详细地址</view>
-        <input v-model="form.line1" class="input" :maxlength="100" placeholder="街道、小区、门牌号" />
+        <view class="label">{{ t('Street address') }}</view>
+        <input v-model="form.line1" class="input" :maxlength="100" :placeholder="t('Street, building, number')" />
       </view>
       <view class="cell">
-        <view class="label">公司</view>
-        <input v-model="form.company" class="input" :maxlength="100" placeholder="选填" />
+        <view class="label">{{ t('Company') }}</view>
+        <input v-model="form.company" class="input" :maxlength="100" :placeholder="t('Optional')" />
       </view>
     </view>
     <view class="card row between" @click="isDefault = !isDefault">
-      <text>设为默认地址</text>
+      <text>{{ t('Make default address') }}</text>
       <AppTick :checked="isDefault" />
     </view>
-    <view class="card stack" aria-label="整段地址">
-      <textarea v-model="pasted" class="textarea" :maxlength="300" placeholder="粘贴整段收货信息，自动填写" />
-      <button v-if="pasted" class="btn soft" @click="recognise">识别</button>
+    <view class="card stack" :aria-label="t('Whole address')">
+      <textarea
+        v-model="pasted"
+        class="textarea"
+        :maxlength="300"
+        :placeholder="t('Paste a whole address in Chinese to fill in the form')" />
+      <button v-if="pasted" class="btn soft" @click="recognise">{{ t('Fill in') }}</button>
     </view>
     <view class="bar">
-      <button v-if="page.data?.id" class="btn" @click="action.run(remove)">删除</button>
-      <button class="btn main grow" :loading="action.isBusy" @click="action.run(save)">保存</button>
+      <button v-if="page.data?.id" class="btn" @click="action.run(remove)">{{ t('Delete') }}</button>
+      <button class="btn main grow" :loading="action.isBusy" @click="action.run(save)">{{ t('Save') }}</button>
     </view>
     <AreaSheet v-if="isPicking" @choose="setArea" @close="isPicking = false" />
   </AppScreen>

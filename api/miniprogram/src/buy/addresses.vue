@@ -6,6 +6,7 @@ import { call } from '@/lib/api';
 import { addressText } from '@/lib/format';
 import { back, go } from '@/lib/navigation';
 import { usePage } from '@/lib/page';
+import { t } from '@/lib/texts';
 import { chosenAddressId } from './chosen-address';
 
 const page = usePage(async () => (await call('GET /me/addresses')).data);
@@ -25,15 +26,17 @@ function choose(id: string) {
         <view class="row wrap">
           <text class="title">{{ one.address.name }}</text>
           <text>{{ one.address.phone }}</text>
-          <text v-if="one.is_default" class="tag">默认</text>
+          <text v-if="one.is_default" class="tag">{{ t('Default') }}</text>
         </view>
         <view class="dim">{{ addressText(one.address) }}</view>
       </view>
-      <view class="head dim" aria-label="编辑" @click="go('/buy/address', { id: one.id })">
+      <view class="head dim" :aria-label="t('Edit')" @click="go('/buy/address', { id: one.id })">
         <view class="icon i-square-pen" />
       </view>
     </view>
-    <EmptyState v-if="!page.data?.length" icon="i-map-pin" text="还没有收货地址" />
-    <view class="bar"><button class="btn main grow" @click="go('/buy/address')">新增收货地址</button></view>
+    <EmptyState v-if="!page.data?.length" icon="i-map-pin" :text="t('No addresses yet')" />
+    <view class="bar">
+      <button class="btn main grow" @click="go('/buy/address')">{{ t('Add an address') }}</button>
+    </view>
   </AppScreen>
 </template>

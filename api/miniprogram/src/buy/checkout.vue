@@ -20,6 +20,7 @@ import { back, go, replace } from '@/lib/navigation';
 import { confirm, toast, useAction, usePage } from '@/lib/page';
 import { reasonText } from '@/lib/reasons';
 import { invitation } from '@/lib/session';
+import { formats, isChinese, labelled, listed, t, withSemicolons } from '@/lib/texts';
 import CouponSheet from './CouponSheet.vue';
 import { useGiftCards } from './gift-cards';
 import MethodList from './MethodList.vue';
@@ -55,8 +56,17 @@ const method = computed(() => chosenMethod(methods.value, wantedMethod.value));
 const asked = computed(() => page.data?.fields.filter(field => cart.value?.asked_fields?.includes(field.key)) ?? []);
 const hasAccepted = computed(() => acceptedTerms.value === page.data?.consent?.revision);
 const nameOf = (code: string) => quote.value?.promotion_names[code] ?? code;
-const couponNames = computed(() => quote.value?.promotions.flatMap(one => (one.coupon_code ? nameOf(one.code) : [])).join('、'));
-const noteOf = (line: QuoteLine) => (line.gift ? '赠品' : line.field_entries?.map(one => `${one.label}：${one.text}`).join('；'));
+const couponNames = computed(() =>
+  listed(quote.value?.promotions.flatMap(one => (one.coupon_code ? nameOf(one.code) : [])) ?? []),
+);
+const titleOf = ({ title }: { title: string }) => t('“{title}”', { title });
+
+function noteOf(line: QuoteLine) {
+  if (line.gift) return t('Gift');
+
+  const entries = line.field_entries?.map(one => labelled(one.label, one.text));
+  return entries?.length ? withSemicolons(entries) : undefined;
+}
 
 const notices = computed(() => {
   const obstacles = warningsOf(cart.value).filter(
@@ -66,7 +76,9 @@ const notices = computed(() => {
   const refused = method.value ? [] : (cart.value?.unavailable_payment_methods ?? []);
   const texts = [
     ...obstacles.map(one => `${cart.value?.lines.find(line => line.sku_id === one.sku_id)?.name ?? ''} ${one.text}`),
-    ...missed.map(one => `“${nameOf(one.code!)}”超出限额或无法提供，本单不享受`),
+    ...missed.map(one =>
+      t('“{name}” has reached its limit or is unavailable, so it does not apply to this order.', { name: nameOf(one.code!) }),
+    ),
     ...refused.flatMap(one => reasonText(one) ?? []),
   ];
   return Array.from(new Set(texts));
@@ -87,11 +99,12 @@ function setFapiao(title?: FapiaoTitle) {
 async function submit() {
   const { address, consent, terms, excepted } = page.data!;
   const needsTick = consent?.mode === 'CHECKBOX' && !hasAccepted.value;
-  if (needsAddress.value && !address) return toast('请先添加收货地址');
-  if (!quote.value || !(method.value || isFree.value)) return toast(notices.value[0] ?? '暂无可用的支付方式');
+  if (needsAddress.value && !address) return toast(t('Please add a delivery address first.'));
+  if (!quote.value || !(method.value || isFree.value)) return toast(notices.value[0] ?? t('No payment method is available.'));
 
   if (needsTick) {
-    if (!(await confirm(`我已阅读并同意${terms.map(one => `《${one.title}》`).join('')}`))) return;
+    const titles = terms.map(titleOf).join(isChinese() ? '' : formats().comma);
+    if (!(await confirm(t('I have read and accept {titles}.', { titles })))) return;
     acceptedTerms.value = consent.revision;
   }
 
@@ -106,8 +119,14 @@ async function submit() {
     expected_total: quote.value.totals.grand_total,
     accepted_terms: acceptedTerms.value,
   };
-  const names = excepted.map(one => `“${one.title}”${one.withdrawal_exception === 'SEALED' ? '（拆封后）' : ''}`);
-  if (names.length && !(await confirm(`${names.join('、')}不支持无理由退货，确认购买？`))) return;
+  const names = excepted.map(({ title: name, withdrawal_exception }) =>
+    withdrawal_exception === 'SEALED' ? t('“{name}” (once unsealed)', { name }) : t('“{name}”', { name }),
+  );
+  if (
+    names.length &&
+    !(await confirm(t('You cannot return {names} if you change your mind. Buy anyway?', { names: listed(names) })))
+  )
+    return;
 
   try {
     const no = await place(
@@ -136,7 +155,7 @@ async function submit() {
           <view class="title">{{ page.data.address.name }} {{ page.data.address.phone }}</view>
           <view class="dim">{{ addressText(page.data.address) }}</view>
         </view>
-        <view v-else class="grow title">添加收货地址</view>
+        <view v-else class="grow title">{{ t('Add delivery address') }}</view>
         <view class="icon dim i-chevron-right" />
       </view>
       <view v-if="quote" class="card stack">
@@ -153,7 +172,7 @@ async function submit() {
 
       <view class="card cells">
         <view v-if="page.data.address && cart.needs_shipping && cart.shipping_methods.length" class="cell">
-          <view class="label">配送方式</view>
+          <view class="label">{{ t('Delivery method') }}</view>
           <view class="grow row wrap flush-right">
             <view
               v-for="one in cart.shipping_methods"
@@ -161,61 +180,63 @@ async function submit() {
               class="chip"
               :class="{ on: one.shipping_method_id === cart.shipping_method_id }"
               @click="action.run(() => changeCart({ shipping_method_id: one.shipping_method_id }))">
-              {{ one.name }} {{ one.payable.amount ? money(one.payable) : '免运费' }}
+              {{ one.name }} {{ one.payable.amount ? money(one.payable) : t('Free delivery') }}
             </view>
           </view>
         </view>
         <view class="cell" @click="chooseCoupon">
-          <view class="label">优惠券</view>
-          <view class="grow right" :class="couponNames ? 'accent' : 'dim'">{{ couponNames || '未使用' }}</view>
+          <view class="label">{{ t('Coupon') }}</view>
+          <view class="grow right" :class="couponNames ? 'accent' : 'dim'">{{ couponNames || t('None applied') }}</view>
           <view class="icon dim i-chevron-right" />
         </view>
         <view v-if="page.data.settings.collects_fapiao" class="cell" @click="sheet = 'FAPIAO'">
-          <view class="label">发票</view>
-          <view class="grow right" :class="{ dim: !fapiao }">{{ fapiao?.title ?? '不开发票' }}</view>
+          <view class="label">{{ t('Fapiao') }}</view>
+          <view class="grow right" :class="{ dim: !fapiao }">{{ fapiao?.title ?? t('No fapiao') }}</view>
           <view class="icon dim i-chevron-right" />
         </view>
         <OwnFields :fields="asked" :values="values" @change="values = $event" />
         <view class="cell">
-          <view class="label">买家留言</view>
-          <input v-model="note" class="input" :maxlength="200" placeholder="选填，给商家留言" />
+          <view class="label">{{ t('Your note') }}</view>
+          <input v-model="note" class="input" :maxlength="200" :placeholder="t('Optional note to the shop')" />
         </view>
       </view>
 
       <view v-if="quote" class="card stack">
         <view class="row between">
-          <text>商品金额</text>
+          <text>{{ t('Subtotal') }}</text>
           <text>{{ money(quote.totals.items) }}</text>
         </view>
         <view v-if="cart.needs_shipping" class="row between">
-          <text>运费</text>
-          <text>{{ quote.shipping ? money(quote.totals.shipping) : '待确定' }}</text>
+          <text>{{ t('Delivery') }}</text>
+          <text>{{ quote.shipping ? money(quote.totals.shipping) : t('Not yet known') }}</text>
         </view>
         <view v-if="quote.totals.discount.amount" class="row">
-          <text>优惠</text>
-          <text class="grow small dim">{{ quote.promotions.map(one => nameOf(one.code)).join('、') }}</text>
+          <text>{{ t('Discount') }}</text>
+          <text class="grow small dim">{{ listed(quote.promotions.map(one => nameOf(one.code))) }}</text>
           <text class="accent">-{{ money(quote.totals.discount) }}</text>
         </view>
         <view v-if="!quote.prices_include_tax && quote.totals.tax.amount" class="row between">
-          <text>税费</text>
+          <text>{{ t('Tax') }}</text>
           <text>{{ money(quote.totals.tax) }}</text>
         </view>
         <view v-if="balance" class="row">
-          <text>尾款</text>
-          <text class="grow small dim">{{ dateTime(balance.from!) }} 起支付</text>
+          <text>{{ t('Presale balance') }}</text>
+          <text class="grow small dim">{{ t('Payable from {time}', { time: dateTime(balance.from!) }) }}</text>
           <text>{{ money(balance.amount) }}</text>
         </view>
       </view>
       <view v-if="cards.payable?.amount" class="card stack">
         <view class="row" @click="sheet = 'GIFT_CARD'">
-          <view class="grow">使用礼品卡</view>
+          <view class="grow">{{ t('Use a gift card') }}</view>
           <view v-if="cards.covered" class="accent">-{{ money({ ...cards.payable, amount: cards.covered }) }}</view>
           <view class="icon dim i-chevron-right" />
         </view>
         <GiftCardFace v-for="card in cards.entered" :key="card.code!" :card="card">
-          <button class="btn small" @click="cards.remove(card)">移除</button>
+          <button class="btn small" @click="cards.remove(card)">{{ t('Remove') }}</button>
         </GiftCardFace>
-        <view v-if="cards.covered && cart?.deposit_refundable === false" class="small dim">取消订单或逾期未付尾款，定金不退</view>
+        <view v-if="cards.covered && cart?.deposit_refundable === false" class="small dim">
+          {{ t('If you cancel or do not pay the balance in time, you lose the deposit.') }}
+        </view>
       </view>
       <MethodList v-if="quote && !isFree" :methods="methods" :chosen="method" @choose="wantedMethod = $event" />
       <view v-if="page.data.consent" class="card row small">
@@ -224,12 +245,12 @@ async function submit() {
           class="row"
           @click="acceptedTerms = hasAccepted ? undefined : page.data?.consent?.revision">
           <AppTick :checked="hasAccepted" />
-          <text>我已阅读并同意</text>
+          <text>{{ t('I have read and accept:') }}</text>
         </view>
-        <text v-else class="dim">提交订单即表示同意</text>
+        <text v-else class="dim">{{ t('By ordering, you accept:') }}</text>
         <view class="grow accent">
           <text v-for="one in page.data.terms" :key="one.id" @click="go('/pages/page/index', { slug: one.slug })">
-            《{{ one.title }}》
+            {{ `${titleOf(one)} ` }}
           </text>
         </view>
       </view>
@@ -237,11 +258,11 @@ async function submit() {
       <view class="bar">
         <view class="grow">
           <template v-if="due">
-            {{ balance ? '定金：' : '应付：' }}
+            {{ labelled(balance ? t('Deposit') : t('Due now'), '') }}
             <AppPrice :value="due" :size="22" />
           </template>
         </view>
-        <button class="btn main" :loading="action.isBusy" @click="action.run(submit)">提交订单</button>
+        <button class="btn main" :loading="action.isBusy" @click="action.run(submit)">{{ t('Place order') }}</button>
       </view>
       <CouponSheet v-if="sheet === 'COUPONS'" :trials="page.data.trials" @close="sheet = undefined" />
       <GiftCardSheet
@@ -250,19 +271,21 @@ async function submit() {
         @choose="card => action.run(async () => cards.add(card))"
         @close="sheet = undefined" />
       <FapiaoSheet v-if="sheet === 'FAPIAO'" :value="fapiao" @choose="setFapiao" @close="sheet = undefined" />
-      <AppSheet v-if="admittedAt" title="正在排队" @close="back">
+      <AppSheet v-if="admittedAt" :title="t('You are in the queue')" @close="back">
         <view class="card centre">
-          请留在本页，
-          <AppCountdown :until="admittedAt" />
-          后自动提交订单
+          <view>{{ t('Stay on this page. Your order will be placed automatically.') }}</view>
+          <view>
+            {{ t('Time left') }}
+            <AppCountdown :until="admittedAt" />
+          </view>
         </view>
       </AppSheet>
     </template>
     <EmptyState
       v-else
       icon="i-receipt-text"
-      text="没有待结算的商品，订单可能已经提交"
-      button="查看我的订单"
+      :text="t('Nothing to check out. Your order may already be placed.')"
+      :button="t('View my orders')"
       @act="replace('/orders/list')" />
   </AppScreen>
 </template>

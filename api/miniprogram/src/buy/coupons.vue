@@ -7,24 +7,30 @@ import { call, session } from '@/lib/api';
 import { go } from '@/lib/navigation';
 import { usePage } from '@/lib/page';
 import { useShare } from '@/lib/share';
+import { t } from '@/lib/texts';
 
 const page = usePage(() => call('GET /storefront/coupons'));
-useShare(() => ({ title: '来领优惠券', path: '/buy/coupons' }));
+useShare(() => ({ title: t('Come and get a coupon'), path: '/buy/coupons' }));
 </script>
 
 <template>
   <AppScreen :page="page">
     <view v-if="page.data?.claimable.length" class="card stack">
-      <view class="title">领券中心</view>
+      <view class="title">{{ t('Coupons to claim') }}</view>
       <CouponOffers :coupons="page.data.claimable" @change="page.reload()" />
     </view>
     <view v-if="page.data?.own.length" class="card stack">
-      <view class="title">我的优惠券</view>
+      <view class="title">{{ t('My coupons') }}</view>
       <CouponCard v-for="coupon in page.data.own" :key="coupon.code" :coupon="coupon">
-        <button class="btn main small" @click="go('/pages/search/index')">去使用</button>
+        <button class="btn main small" @click="go('/pages/search/index')">{{ t('Use now') }}</button>
       </CouponCard>
     </view>
-    <EmptyState v-else-if="session" icon="i-ticket" text="还没有可用的优惠券" />
-    <EmptyState v-else icon="i-ticket" text="登录后查看我的优惠券" button="去登录" @act="go('/pages/sign-in/index')" />
+    <EmptyState v-else-if="session" icon="i-ticket" :text="t('No coupons to use yet')" />
+    <EmptyState
+      v-else
+      icon="i-ticket"
+      :text="t('Sign in to see your coupons')"
+      :button="t('Sign in now')"
+      @act="go('/pages/sign-in/index')" />
   </AppScreen>
 </template>

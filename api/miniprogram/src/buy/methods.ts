@@ -3,23 +3,24 @@
 import type { Money, PaymentMethod, ShownPaymentMethod } from '@sdk';
 import { money } from '@/lib/format';
 import { customer } from '@/lib/session';
+import { t } from '@/lib/texts';
 import { platform } from '@/platform';
 
 export type Method = { id: PaymentMethod; label: string; icon: string; colour?: string; note?: string; isShort?: boolean };
 
-const METHODS: Method[] = [
-  { id: 'wechat', label: '微信支付', icon: 'i-message-circle', colour: '#07a855' },
-  { id: 'alipay', label: '支付宝', icon: 'i-shield-check', colour: '#1677ff' },
-  { id: 'mock', label: '演示支付', icon: 'i-credit-card', note: '不会扣款' },
-  { id: 'cash_on_delivery', label: '货到付款', icon: 'i-banknote' },
-  { id: 'bank_transfer', label: '银行转账', icon: 'i-landmark', note: '到账后发货' },
+const builtInMethods = (): Method[] => [
+  { id: 'wechat', label: t('WeChat Pay'), icon: 'i-message-circle', colour: '#07a855' },
+  { id: 'alipay', label: t('Alipay'), icon: 'i-shield-check', colour: '#1677ff' },
+  { id: 'mock', label: t('Demo payment'), icon: 'i-credit-card', note: t('Nothing is charged') },
+  { id: 'cash_on_delivery', label: t('Cash on delivery'), icon: 'i-banknote' },
+  { id: 'bank_transfer', label: t('Bank transfer'), icon: 'i-landmark', note: t('Ships once paid') },
 ];
 
 export const isTransfer = (id = ''): boolean => id === 'bank_transfer' || id.startsWith('manual_');
 
 /** An order that `isHeld` has reserved its money in the wallet, where it is no longer available. */
 export function usableMethods(offered: string[], due?: Money, own: ShownPaymentMethod[] = [], isHeld = false): Method[] {
-  const methods = METHODS.filter(({ id }) => id === platform?.name || !['wechat', 'alipay'].includes(id));
+  const methods = builtInMethods().filter(({ id }) => id === platform?.name || !['wechat', 'alipay'].includes(id));
   for (const { code, label } of own.filter(one => isTransfer(one.code)))
     methods.push({ id: code as PaymentMethod, label, icon: 'i-banknote' });
 
@@ -27,9 +28,9 @@ export function usableMethods(offered: string[], due?: Money, own: ShownPaymentM
   if (due && balance?.amount) {
     methods.push({
       id: 'balance',
-      label: '余额支付',
+      label: t('Pay from wallet'),
       icon: 'i-wallet',
-      note: `可用 ${money(balance)}`,
+      note: t('{amount} available', { amount: money(balance) }),
       isShort: balance.amount < due.amount,
     });
   }

@@ -12,6 +12,7 @@ import { dateTime, money } from '@/lib/format';
 import { go, replace } from '@/lib/navigation';
 import { copy, useAction, usePage } from '@/lib/page';
 import { loadCustomer } from '@/lib/session';
+import { t } from '@/lib/texts';
 import { payByCard } from './gift-cards';
 import MethodList from './MethodList.vue';
 import { chosenMethod, isTransfer, usableMethods } from './methods';
@@ -64,7 +65,8 @@ const transfer = computed(() => {
   if (!order.value || !isTransfer(order.value.payment_provider)) return '';
 
   const { payment_instructions, short_no, order_no } = order.value;
-  return `${payment_instructions ?? page.data?.settings?.bank_details ?? '请向商家索取收款账户'}\n转账附言：${short_no ?? order_no}`;
+  const account = payment_instructions ?? page.data?.settings?.bank_details ?? t('Please ask the shop for its bank details.');
+  return `${account}\n${t('Reference: {no}', { no: short_no ?? order_no })}`;
 });
 
 const result = computed(() => {
@@ -73,15 +75,19 @@ const result = computed(() => {
   if (balance)
     return {
       isGood: true,
-      title: '定金已支付',
-      text: `请于 ${dateTime(balance.from!)} 至 ${dateTime(balance.until!)} 支付尾款 ${money(balance.amount)}`,
+      title: t('Deposit paid'),
+      text: t('Please pay the balance of {amount} between {from} and {until}.', {
+        amount: money(balance.amount),
+        from: dateTime(balance.from!),
+        until: dateTime(balance.until!),
+      }),
     };
-  if (status === 'CONFIRMED') return { isGood: true, title: '下单成功', text: '请在收货时付款' };
+  if (status === 'CONFIRMED') return { isGood: true, title: t('Order placed'), text: t('Please pay on delivery.') };
 
   const hasEnded = /CANCELLED|CLOSED|REFUND/.test(status ?? '');
   if (payment_status === 'PAID' && !hasEnded)
-    return { isGood: true, title: '支付成功', text: '感谢购买，商家会尽快处理你的订单' };
-  return { title: status_text, text: '该订单现在无需付款' };
+    return { isGood: true, title: t('Payment successful'), text: t('Thank you. The shop will handle your order soon.') };
+  return { title: status_text, text: t('There is nothing to pay for this order now.') };
 });
 
 async function pay() {
@@ -107,22 +113,26 @@ watch(order, first => {
 <template>
   <AppScreen :page="page">
     <template v-if="order && due && isDue">
-      <view v-if="page.query.short" class="notice">礼品卡抵扣未全部完成，请核对应付金额</view>
+      <view v-if="page.query.short" class="notice">
+        {{ t('Your gift cards were not fully applied. Please check the amount to pay.') }}
+      </view>
       <view class="summary stack centre">
-        <view class="dim">{{ isBalance ? '应付尾款' : order.payments?.length ? '应付定金' : '应付金额' }}</view>
+        <view class="dim">
+          {{ isBalance ? t('Balance to pay') : order.payments?.length ? t('Deposit to pay') : t('Amount to pay') }}
+        </view>
         <AppPrice :value="due" :size="38" />
         <view v-if="deadline && !order.replaces" class="small dim">
-          剩余支付时间
+          {{ t('Time left to pay') }}
           <AppCountdown :until="deadline" @end="page.reload()" />
         </view>
       </view>
       <view v-if="transfer" class="card stack">
-        <view class="title">收款信息</view>
+        <view class="title">{{ t('Bank details') }}</view>
         <view class="as-typed">{{ transfer }}</view>
       </view>
       <MethodList v-else-if="due.amount" :methods="methods" :chosen="method" @choose="wantedMethod = $event" />
       <view v-if="due.amount && page.data?.settings?.takes_gift_cards" class="card row" @click="asksForCard = true">
-        <view class="grow">使用礼品卡</view>
+        <view class="grow">{{ t('Use a gift card') }}</view>
         <view class="icon dim i-chevron-right" />
       </view>
       <GiftCardSheet
@@ -131,10 +141,10 @@ watch(order, first => {
         @choose="card => action.run(() => payByCard(order!.order_no, card).then(page.reload))"
         @close="asksForCard = false" />
       <view class="bar">
-        <button class="btn" @click="replace('/orders/detail', { no: order?.order_no })">订单详情</button>
-        <button v-if="transfer" class="btn main grow" @click="copy(transfer)">复制收款信息</button>
+        <button class="btn" @click="replace('/orders/detail', { no: order?.order_no })">{{ t('Order details') }}</button>
+        <button v-if="transfer" class="btn main grow" @click="copy(transfer)">{{ t('Copy bank details') }}</button>
         <button v-else class="btn main grow" :class="{ off: !method }" :loading="action.isBusy" @click="action.run(pay)">
-          {{ action.isBusy ? '正在确认' : '立即支付' }}
+          {{ action.isBusy ? t('Confirming…') : t('Pay now') }}
         </button>
       </view>
     </template>
@@ -147,10 +157,10 @@ watch(order, first => {
       <SubscribeButton
         v-if="result.isGood"
         :scenes="order.status === 'DEPOSIT_PAID' ? ['order.reminder'] : ['order.shipped', 'order.cancelled', 'refund.succeeded']"
-        label="接收订单通知" />
+        :label="t('Get order updates')" />
       <view class="row">
-        <button class="btn grow" @click="go('/pages/home/index')">继续逛逛</button>
-        <button class="btn main grow" @click="replace('/orders/detail', { no: order?.order_no })">查看订单</button>
+        <button class="btn grow" @click="go('/pages/home/index')">{{ t('Keep shopping') }}</button>
+        <button class="btn main grow" @click="replace('/orders/detail', { no: order?.order_no })">{{ t('View order') }}</button>
       </view>
     </view>
   </AppScreen>

@@ -2,6 +2,7 @@
 
 import type { Order, PaymentAttempt, PaymentMethod } from '@sdk';
 import { call } from '@/lib/api';
+import { t } from '@/lib/texts';
 import { platform } from '@/platform';
 
 const WAIT = '5s';
@@ -19,11 +20,11 @@ async function openSheet(attempt: PaymentAttempt): Promise<void> {
     attempt = await call('GET /payments/{pay_no}', { path, query: { wait: WAIT, until: 'action' } });
   }
   if (!isOpen(attempt)) return;
-  if (!attempt.action.params) throw new Error('支付服务繁忙，请稍后重试');
+  if (!attempt.action.params) throw new Error(t('The payment service is busy. Please try again later.'));
 
   const result = await platform?.pay(attempt.action.params);
-  if (result === 'CANCELLED') throw new Error('已取消支付');
-  if (result === 'FAILED') throw new Error('支付未完成，请重试');
+  if (result === 'CANCELLED') throw new Error(t('Payment cancelled'));
+  if (result === 'FAILED') throw new Error(t('The payment was not completed. Please try again.'));
 }
 
 /** Returns when the money has arrived. */
@@ -40,6 +41,9 @@ export async function payOrder(order: Order, provider: PaymentMethod): Promise<v
     await askProvider(attempt.pay_no);
     attempt = await call('GET /payments/{pay_no}', { path: { pay_no: attempt.pay_no }, query: { wait: WAIT } });
   }
-  if (isOpen(attempt)) throw new Error('支付结果还在确认中。如已扣款，请勿重复支付，稍后查看订单即可');
-  if (!attempt.paid_at) throw new Error('支付未成功，请重试或联系商家');
+  if (isOpen(attempt))
+    throw new Error(
+      t('Your payment is still being confirmed. If you were charged, do not pay again, but check the order later.'),
+    );
+  if (!attempt.paid_at) throw new Error(t('The payment failed. Please try again or contact the shop.'));
 }

@@ -1,6 +1,7 @@
 <script setup lang="ts">
 import type { Address } from '@sdk';
 import { addressText } from '@/lib/format';
+import { t } from '@/lib/texts';
 
 defineProps<{ address?: Address }>();
 </script>
@@ -12,7 +13,7 @@ defineProps<{ address?: Address }>();
       <view>{{ address.name }} {{ address.phone }}</view>
       <view class="small dim">{{ addressText(address) }}</view>
     </view>
-    <view v-else class="grow">选择收货地址</view>
+    <view v-else class="grow">{{ t('Choose a delivery address') }}</view>
     <slot />
   </view>
 </template>

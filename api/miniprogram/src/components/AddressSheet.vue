@@ -1,6 +1,7 @@
 <script setup lang="ts">
 import type { Address, SavedAddress } from '@sdk';
 import { go } from '@/lib/navigation';
+import { t } from '@/lib/texts';
 import AddressLines from './AddressLines.vue';
 import AppSheet from './AppSheet.vue';
 
@@ -14,10 +15,12 @@ function choose({ address }: SavedAddress) {
 </script>
 
 <template>
-  <AppSheet title="选择地址" @close="emit('close')">
+  <AppSheet :title="t('Choose an address')" @close="emit('close')">
     <view v-for="saved in addresses" :key="saved.id" class="cell" @click="choose(saved)">
       <AddressLines :address="saved.address" />
     </view>
-    <template #footer><button class="btn soft" @click="go('/buy/address')">新增地址</button></template>
+    <template #footer>
+      <button class="btn soft" @click="go('/buy/address')">{{ t('Add address') }}</button>
+    </template>
   </AppSheet>
 </template>

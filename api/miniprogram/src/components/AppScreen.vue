@@ -6,6 +6,7 @@ import { go } from '@/lib/navigation';
 import type { Loaded } from '@/lib/page';
 import { explain } from '@/lib/reasons';
 import { colours } from '@/lib/shop';
+import { isChinese, t } from '@/lib/texts';
 import EmptyState from './EmptyState.vue';
 
 const props = defineProps<{ page?: Loaded<unknown> }>();
@@ -13,25 +14,25 @@ const error = computed(() => props.page?.error);
 </script>
 
 <template>
-  <view class="screen" :style="colours">
+  <view class="screen" :class="{ chinese: isChinese() }" :style="colours">
     <template v-if="!page || page.data !== undefined">
-      <view v-if="error" class="notice" @click="page?.reload()">内容未能更新，点此重试</view>
+      <view v-if="error" class="notice" @click="page?.reload()">{{ t('Could not refresh. Tap to try again.') }}</view>
       <slot />
     </template>
     <EmptyState
       v-else-if="hasStatus(error, 401)"
       icon="i-user-round"
-      text="登录后即可查看"
-      button="去登录"
+      :text="t('Sign in to see this')"
+      :button="t('Sign in now')"
       @act="go('/pages/sign-in/index')" />
     <EmptyState
       v-else-if="hasStatus(error, 404)"
       icon="i-search"
-      text="内容不存在或已下架"
-      button="回到首页"
+      :text="t('This does not exist or is no longer available')"
+      :button="t('Back to home')"
       @act="go('/pages/home/index')" />
-    <EmptyState v-else-if="error" icon="i-circle-alert" :text="explain(error)" button="重试" @act="page.reload()" />
-    <view v-else aria-label="加载中">
+    <EmptyState v-else-if="error" icon="i-circle-alert" :text="explain(error)" :button="t('Try again')" @act="page.reload()" />
+    <view v-else :aria-label="t('Loading')">
       <view v-for="n in 3" :key="n" class="card skeleton" />
     </view>
   </view>
@@ -39,8 +40,14 @@ const error = computed(() => props.page?.error);
 
 <style scoped>
 .screen {
+  --label: 112px;
   display: flow-root;
   padding-bottom: calc(72px + env(safe-area-inset-bottom));
+  font-family: -apple-system, Roboto, sans-serif;
+}
+.chinese {
+  --label: 76px;
+  font-family: inherit;
 }
 .skeleton {
   height: 120px;

@@ -1,5 +1,7 @@
 <!-- A panel that rises from the bottom. Open it with `v-if`. -->
 <script setup lang="ts">
+import { t } from '@/lib/texts';
+
 defineProps<{ title: string }>();
 const emit = defineEmits<{ close: [] }>();
 </script>
@@ -9,7 +11,7 @@ const emit = defineEmits<{ close: [] }>();
     <view class="shade" @click="emit('close')" @touchmove.stop.prevent="() => {}" />
     <view class="sheet">
       <view class="heading title centre">{{ title }}</view>
-      <view class="close dim" aria-label="关闭" @click="emit('close')"><view class="icon i-x" /></view>
+      <view class="close dim" :aria-label="t('Close')" @click="emit('close')"><view class="icon i-x" /></view>
       <scroll-view scroll-y class="body">
         <view class="inset"><slot /></view>
       </scroll-view>
@@ -38,7 +40,8 @@ const emit = defineEmits<{ close: [] }>();
   animation: rise 0.2s;
 }
 .heading {
-  line-height: 50px;
+  padding: 13px 48px;
+  line-height: 24px;
 }
 .close {
   position: absolute;

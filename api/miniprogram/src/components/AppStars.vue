@@ -1,16 +1,18 @@
 <script setup lang="ts">
+import { t } from '@/lib/texts';
+
 defineProps<{ value: number; large?: boolean }>();
 const emit = defineEmits<{ choose: [stars: number] }>();
 </script>
 
 <template>
-  <view class="stars" :class="{ large }" :aria-label="`评分 ${value} 分`">
+  <view class="stars" :class="{ large }" :aria-label="t('Rated {rating} out of 5', { rating: value })">
     <view
       v-for="star in [1, 2, 3, 4, 5]"
       :key="star"
       class="star"
       :class="{ lit: star <= value }"
-      :aria-label="`${star} 星`"
+      :aria-label="t('{n} star|{n} stars', { n: star })"
       @click="emit('choose', star)">
       ★
     </view>

@@ -1,5 +1,6 @@
 <script setup lang="ts">
 import { ref } from 'vue';
+import { t } from '@/lib/texts';
 
 const props = withDefaults(defineProps<{ value: number; min?: number; max?: number }>(), { min: 1, max: 999 });
 const emit = defineEmits<{ change: [value: number] }>();
@@ -21,11 +22,11 @@ function type(event: unknown) {
 
 <template>
   <view class="row tight">
-    <view class="step" :class="{ off: value <= min }" aria-label="减少" @click="set(value - 1)">
+    <view class="step" :class="{ off: value <= min }" :aria-label="t('Decrease')" @click="set(value - 1)">
       <view class="icon i-minus" />
     </view>
     <input class="count centre" type="number" :value="typed ?? String(value)" @input="type" @blur="set(parseInt(typed ?? ''))" />
-    <view class="step" :class="{ off: value >= max }" aria-label="增加" @click="set(value + 1)">
+    <view class="step" :class="{ off: value >= max }" :aria-label="t('Increase')" @click="set(value + 1)">
       <view class="icon i-plus" />
     </view>
   </view>

@@ -2,6 +2,7 @@
 import type { Money, Order } from '@sdk';
 import { computed } from 'vue';
 import { money } from '@/lib/format';
+import { t } from '@/lib/texts';
 import AppPrice from './AppPrice.vue';
 import FactRows from './FactRows.vue';
 
@@ -11,10 +12,10 @@ const unlessZero = (value?: Money, sign = '') => !!value?.amount && sign + money
 const facts = computed(() => {
   const { totals, prices_include_tax } = props.bill;
   return [
-    ['商品金额', money(totals.items)],
-    ['运费', unlessZero(totals.shipping)],
-    ['优惠', unlessZero(totals.discount, '-')],
-    ['税费', !prices_include_tax && unlessZero(totals.tax)],
+    [t('Subtotal'), money(totals.items)],
+    [t('Delivery'), unlessZero(totals.shipping)],
+    [t('Discount'), unlessZero(totals.discount, '-')],
+    [t('Tax'), !prices_include_tax && unlessZero(totals.tax)],
   ];
 });
 </script>
@@ -23,12 +24,19 @@ const facts = computed(() => {
   <view class="stack">
     <FactRows :facts="facts" />
     <view class="row between">
-      订单总额
+      {{ t('Order total') }}
       <AppPrice :value="bill.totals.grand_total" />
     </view>
     <view v-if="bill.payments?.[1]" class="small dim right">
-      定金 {{ money(bill.payments[0].amount) }} + 尾款 {{ money(bill.payments[1].amount) }}
+      {{
+        t('Deposit {deposit} + balance {balance}', {
+          deposit: money(bill.payments[0].amount),
+          balance: money(bill.payments[1].amount),
+        })
+      }}
     </view>
-    <view v-if="bill.reduced" class="small dim right">其中 {{ money(bill.reduced) }} 无需支付</view>
+    <view v-if="bill.reduced" class="small dim right">
+      {{ t('Of this, {amount} is no longer charged', { amount: money(bill.reduced) }) }}
+    </view>
   </view>
 </template>

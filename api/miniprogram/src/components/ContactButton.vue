@@ -3,6 +3,7 @@
 import { computed } from 'vue';
 import { copy } from '@/lib/page';
 import { shop } from '@/lib/shop';
+import { t } from '@/lib/texts';
 import { hosts } from '@/platform';
 
 const hasChat = !!hosts.wechat;
@@ -12,18 +13,18 @@ const dial = () => uni.makePhoneCall({ phoneNumber: phoneNumber.value, fail() {}
 </script>
 
 <template>
-  <view v-if="hasChat || phoneNumber || email" class="ways card row">
+  <view v-if="hasChat || phoneNumber || email" class="ways card row wrap">
     <button v-if="hasChat" class="bare row tight" open-type="contact">
       <view class="icon i-headset accent" />
-      在线客服
+      {{ t('Chat with us') }}
     </button>
     <view v-if="phoneNumber" class="row tight" @click="dial">
       <view class="icon i-phone accent" />
-      拨打电话
+      {{ t('Call us') }}
     </view>
     <view v-else-if="email" class="row tight" @click="copy(email)">
       <view class="icon i-mail accent" />
-      复制商家邮箱
+      {{ t('Copy our e-mail address') }}
     </view>
   </view>
 </template>

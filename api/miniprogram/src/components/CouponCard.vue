@@ -2,32 +2,37 @@
 import type { StorefrontCoupon } from '@sdk';
 import { computed } from 'vue';
 import { now } from '@/lib/api';
-import { dateTime, money } from '@/lib/format';
+import { dateTime, discount, shortMoney } from '@/lib/format';
+import { t } from '@/lib/texts';
 
 const props = defineProps<{ coupon: StorefrontCoupon; fault?: string }>();
 
-const WORDS: Record<string, string> = { FREE_SHIPPING: '包邮', GIFT: '赠品', BUY_X_GET_Y: '买赠' };
-const short = (amount: number) => money({ amount, currency: props.coupon.currency }).replace(/\.0+$/, '');
+const words = (): Record<string, string> => ({ FREE_SHIPPING: t('Free shipping'), GIFT: t('Gift'), BUY_X_GET_Y: t('Multibuy') });
+const short = (amount: number) => shortMoney({ amount, currency: props.coupon.currency });
 
 const worth = computed(() => {
   const { off_minor, off_bps } = props.coupon.terms;
-  if (off_bps) return `${(10_000 - off_bps) / 1_000}折`;
-  return off_minor ? short(off_minor) : (WORDS[props.coupon.type] ?? '优惠');
+  if (off_bps) return discount(off_bps);
+  return off_minor ? short(off_minor) : (words()[props.coupon.type] ?? t('Discount'));
 });
 
 const minimum = computed(() => {
-  const { min_minor, min_quantity } = props.coupon.terms;
-  const parts = [min_minor && short(min_minor), min_quantity && `${min_quantity}件`].filter(Boolean);
-  return parts.length ? `满${parts.join('且')}可用` : '';
+  const { min_minor, min_quantity: n } = props.coupon.terms;
+  if (!min_minor) return n ? t('Min. {n} item|Min. {n} items', { n }) : '';
+
+  const amount = short(min_minor);
+  return n
+    ? t('Min. spend {amount} and {n} item|Min. spend {amount} and {n} items', { amount, n })
+    : t('Min. spend {amount}', { amount });
 });
 
 const notes = computed(() => {
   const { starts_at, ends_at, is_restricted, off_max_minor } = props.coupon;
   return [
-    is_restricted && '限指定商品或顾客',
-    off_max_minor && `最多减${short(off_max_minor)}`,
-    starts_at && Date.parse(starts_at) > now() && `${dateTime(starts_at)} 生效`,
-    ends_at ? `${dateTime(ends_at)} 到期` : '长期有效',
+    is_restricted && t('Only for certain products or customers'),
+    off_max_minor && t('Up to {amount} off', { amount: short(off_max_minor) }),
+    starts_at && Date.parse(starts_at) > now() && t('Valid from {time}', { time: dateTime(starts_at) }),
+    ends_at ? t('Expires {time}', { time: dateTime(ends_at) }) : t('No expiry date'),
   ].filter(Boolean);
 });
 </script>
@@ -55,7 +60,9 @@ const notes = computed(() => {
 }
 .stub {
   flex: none;
-  width: 88px;
+  width: min-content;
+  min-width: 88px;
+  max-width: 45%;
   border-right: 1px dashed;
 }
 .worth {

@@ -3,6 +3,7 @@
 import type { StorefrontCoupon } from '@sdk';
 import { call, requireSession } from '@/lib/api';
 import { toast, useAction } from '@/lib/page';
+import { t } from '@/lib/texts';
 import CouponCard from './CouponCard.vue';
 
 defineProps<{ coupons: StorefrontCoupon[] }>();
@@ -12,14 +13,14 @@ const action = useAction();
 async function claim(code: string) {
   requireSession();
   await call('POST /coupons/claim', { body: { code } }).finally(() => emit('change'));
-  toast('领取成功');
+  toast(t('Coupon claimed'));
 }
 </script>
 
 <template>
   <view class="stack">
     <CouponCard v-for="coupon in coupons" :key="coupon.code" :coupon="coupon">
-      <button class="btn main small" @click="action.run(() => claim(coupon.code))">领取</button>
+      <button class="btn main small" @click="action.run(() => claim(coupon.code))">{{ t('Claim') }}</button>
     </CouponCard>
   </view>
 </template>

@@ -4,6 +4,7 @@ import type { GiftCardBalance } from '@sdk';
 import { ref } from 'vue';
 import { call, hasStatus } from '@/lib/api';
 import { useAction } from '@/lib/page';
+import { t } from '@/lib/texts';
 import AppSheet from './AppSheet.vue';
 import GiftCardFace from './GiftCardFace.vue';
 
@@ -19,7 +20,7 @@ async function check() {
   try {
     card.value = { ...(await call('POST /gift-cards/balance', { body: { code } })), code };
   } catch (error) {
-    throw hasStatus(error, 404, 422) ? new Error('卡密不正确，请检查后重试') : error;
+    throw hasStatus(error, 404, 422) ? new Error(t('This code is not correct. Please check it and try again.')) : error;
   }
 }
 
@@ -30,16 +31,16 @@ function choose() {
 </script>
 
 <template>
-  <AppSheet title="礼品卡" @close="emit('close')">
+  <AppSheet :title="t('Gift card')" @close="emit('close')">
     <view class="stack">
       <view class="row">
-        <view class="search row grow" aria-label="卡密">
-          <input v-model="typed" class="input" :maxlength="100" placeholder="输入卡密" />
+        <view class="search row grow" :aria-label="t('Gift card code')">
+          <input v-model="typed" class="input" :maxlength="100" :placeholder="t('Enter the card code')" />
         </view>
-        <button class="btn small" @click="action.run(check)">查询</button>
+        <button class="btn small" @click="action.run(check)">{{ t('Check') }}</button>
       </view>
       <GiftCardFace v-if="card" :card="card">
-        <button v-if="isPaying && !card.obstacle" class="btn main small" @click="choose">抵扣</button>
+        <button v-if="isPaying && !card.obstacle" class="btn main small" @click="choose">{{ t('Redeem') }}</button>
       </GiftCardFace>
     </view>
   </AppSheet>

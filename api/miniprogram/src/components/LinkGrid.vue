@@ -8,7 +8,7 @@ defineProps<{ links: { label: string; icon: string; path: string; count?: number
   <view class="links">
     <view v-for="link in links" :key="link.label" class="link stack" role="link" @click="go(link.path)">
       <view class="sign icon accent" :class="link.icon" />
-      <view class="small">{{ link.label }}</view>
+      <view class="name small centre">{{ link.label }}</view>
       <view v-if="link.count" class="badge">{{ link.count > 99 ? '99+' : link.count }}</view>
     </view>
   </view>
@@ -25,6 +25,9 @@ defineProps<{ links: { label: string; icon: string; path: string; count?: number
   gap: 6px;
   width: 25%;
   margin: 10px 0 6px;
+}
+.name {
+  max-width: 100%;
 }
 .sign {
   font-size: 21px;

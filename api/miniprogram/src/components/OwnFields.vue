@@ -2,6 +2,7 @@
 <script setup lang="ts">
 import type { StorefrontField } from '@sdk';
 import type { FieldValues } from '@/lib/fields';
+import { t } from '@/lib/texts';
 import { hosts } from '@/platform';
 import AppTick from './AppTick.vue';
 
@@ -60,7 +61,7 @@ function toggle({ key, type }: StorefrontField, choice: string) {
           </view>
         </view>
         <view v-else-if="field.type === 'date' && hasDateSheet" :class="{ dim: !values[field.key] }" @click="pickDate(field)">
-          {{ text(field.key) || '请选择日期' }}
+          {{ text(field.key) || t('Choose a date') }}
         </view>
         <picker
           v-else-if="field.type === 'date'"
@@ -69,7 +70,7 @@ function toggle({ key, type }: StorefrontField, choice: string) {
           :start="field.earliest ?? '1900-01-01'"
           :end="field.latest ?? '2099-12-31'"
           @change="enter(field, $event)">
-          <view :class="{ dim: !values[field.key] }">{{ text(field.key) || '请选择日期' }}</view>
+          <view :class="{ dim: !values[field.key] }">{{ text(field.key) || t('Choose a date') }}</view>
         </picker>
         <textarea
           v-else-if="field.multiline"
@@ -82,10 +83,10 @@ function toggle({ key, type }: StorefrontField, choice: string) {
           class="input"
           :value="text(field.key)"
           :maxlength="-1"
-          :placeholder="field.required ? '必填' : '选填'"
+          :placeholder="field.required ? t('Required') : t('Optional')"
           @input="enter(field, $event)" />
         <view v-if="field.help" class="small dim">{{ field.help }}</view>
-        <view v-if="field.personalises" class="small dim">定制后不支持无理由退货</view>
+        <view v-if="field.personalises" class="small dim">{{ t('No right of withdrawal once personalised') }}</view>
       </view>
     </view>
   </view>

@@ -1,12 +1,19 @@
 <script setup lang="ts">
 import type { StorefrontTile } from '@sdk';
-import { money } from '@/lib/format';
+import { computed } from 'vue';
+import { localNumber, money } from '@/lib/format';
 import { go } from '@/lib/navigation';
+import { isChinese, t } from '@/lib/texts';
 import AppPrice from './AppPrice.vue';
 
 withDefaults(defineProps<{ tiles: StorefrontTile[]; layout?: 'grid' | 'list' | 'strip' }>(), { layout: 'grid' });
 
-const FLAGS: Record<string, string> = { PRESALE: '预售', BACKORDER: '可预订', SOLD_OUT: '已售罄', NOT_FOR_SALE: '暂不销售' };
+const flags = computed((): Record<string, string> => ({
+  PRESALE: t('Presale'),
+  BACKORDER: t('Backorder'),
+  SOLD_OUT: t('Sold out'),
+  NOT_FOR_SALE: t('Not for sale'),
+}));
 </script>
 
 <template>
@@ -15,24 +22,24 @@ const FLAGS: Record<string, string> = { PRESALE: '预售', BACKORDER: '可预订
       <view class="frame">
         <image v-if="tile.picture" class="photo" :src="tile.picture.medium_url" mode="aspectFill" lazy-load />
         <view v-else class="blank icon i-image" />
-        <view v-if="tile.is_in_flash_sale && layout !== 'strip'" class="flag hot">秒杀</view>
-        <view v-else-if="FLAGS[tile.availability]" class="flag">{{ FLAGS[tile.availability] }}</view>
+        <view v-if="tile.is_in_flash_sale && layout !== 'strip'" class="flag hot">{{ t('Flash deal') }}</view>
+        <view v-else-if="flags[tile.availability]" class="flag">{{ flags[tile.availability] }}</view>
       </view>
       <view class="words grow stack tight between">
         <view class="clamp">{{ tile.title }}</view>
         <view v-if="tile.rating && layout !== 'strip'" class="small dim">
-          ★ {{ tile.rating.average.toFixed(1) }} · {{ tile.rating.count }} 条评价
+          ★ {{ localNumber(tile.rating.average.toFixed(1)) }} · {{ t('{n} review|{n} reviews', { n: tile.rating.count }) }}
         </view>
         <view v-if="tile.price" class="row tight">
           <view class="prices grow row tight wrap">
             <AppPrice :value="tile.price" :size="17" />
-            <text v-if="tile.has_several_prices" class="small dim">起</text>
+            <text v-if="tile.has_several_prices" class="small dim" :class="{ ahead: !isChinese() }">{{ t('from') }}</text>
             <text v-if="tile.regular_price" class="small dim struck">{{ money(tile.regular_price) }}</text>
           </view>
           <view
             v-if="tile.availability === 'IN_STOCK' && layout !== 'strip'"
             class="add"
-            :aria-label="`选购${tile.title}`"
+            :aria-label="t('Buy {name}', { name: tile.title })"
             @click.stop="go('/pages/product/index', { id: tile.id, add: '1' })">
             <view class="icon i-plus" />
           </view>
@@ -103,6 +110,9 @@ const FLAGS: Record<string, string> = { PRESALE: '预售', BACKORDER: '可预订
 .prices {
   align-items: baseline;
   row-gap: 0;
+}
+.ahead {
+  order: -1;
 }
 .as-grid .tile {
   overflow: hidden;

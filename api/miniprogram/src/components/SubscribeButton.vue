@@ -4,6 +4,7 @@ import { ref } from 'vue';
 import { call } from '@/lib/api';
 import { toast, useAction } from '@/lib/page';
 import { isLinked } from '@/lib/session';
+import { t } from '@/lib/texts';
 import { platform } from '@/platform';
 
 /** The number that both platforms accept in one prompt. */
@@ -23,10 +24,11 @@ async function load() {
 load().catch(() => {});
 
 async function subscribe() {
-  if (!(await platform?.subscribe(ids.value))) return toast('未开启通知，可在右上角的设置中开启');
+  if (!(await platform?.subscribe(ids.value)))
+    return toast(t('Notifications are off. You can turn them on in the settings at the top right.'));
 
   ids.value = [];
-  toast('已开启通知');
+  toast(t('Notifications on'));
 }
 </script>
 

@@ -3,6 +3,7 @@
 import type { CustomerSignedIn, Problem, Routes } from '@sdk';
 import { withQuery } from './navigation';
 import { stored } from './stored';
+import { languageTag } from './texts';
 
 const REFRESH = 'POST /auth/customer/refresh';
 const ATTEMPTS_MAX = 4;
@@ -55,7 +56,7 @@ function exchange(route: string, { path = {}, query, body, bytes, version, idemp
   const [method, template] = route.split(' ');
   const address = template.replace(/\{(\w+)\}/g, (_, name) => encodeURIComponent(path[name]));
 
-  const header: Record<string, string> = { 'accept-language': 'zh-CN' };
+  const header: Record<string, string> = { 'accept-language': languageTag() };
   header['content-type'] = bytes ? 'application/octet-stream' : 'application/json';
   if (session.value && route !== REFRESH) header.authorization = `Bearer ${session.value.access_token}`;
   if (idempotencyKey) header['idempotency-key'] = idempotencyKey;
@@ -82,6 +83,15 @@ function parsed(data: unknown): object | undefined {
   } catch {
     return undefined;
   }
+}
+
+/** Reads a file of the shop's catalogue of texts. */
+export async function readTextFile<T>(name: string): Promise<T> {
+  const url = `${BUILD.url}/console/texts/${name}.json`;
+  const reply = await new Promise<Reply>(done => uni.request({ url, timeout: TIMEOUT_MS, success: done, fail: () => done({}) }));
+  const file = (reply.statusCode ?? reply.status) === 200 && parsed(reply.data);
+  if (!file) throw new ApiError(0);
+  return file as T;
 }
 
 async function send(route: string, input: AnyInput, isUnknown = false): Promise<unknown> {

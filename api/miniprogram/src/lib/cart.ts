@@ -9,6 +9,7 @@ import { go } from './navigation';
 import { reasonText, type Reason } from './reasons';
 import { invitation } from './session';
 import { stored } from './stored';
+import { t } from './texts';
 
 const CART_TAB = 2;
 
@@ -38,7 +39,10 @@ export function warningsOf(one?: Cart) {
   const all: (Reason & { sku_id?: string })[] = [...(one?.warnings ?? []), ...ofQuote];
   // The checkout deals with queues, coupons and the fields of the order itself.
   const shown = all.filter(({ code, sku_id }) => !/^(QUEUE|COUPON)_/.test(code ?? '') && (code !== 'FIELD_INVALID' || sku_id));
-  return shown.map(warning => ({ ...warning, text: reasonText(warning) ?? '暂时无法下单，请联系商家' }));
+  return shown.map(warning => ({
+    ...warning,
+    text: reasonText(warning) ?? t('Ordering is not possible now. Please contact the shop.'),
+  }));
 }
 
 export function showCartBadge(): void {

@@ -1,6 +1,7 @@
 // The values of the merchant's own fields.
 
 import type { StorefrontField } from '@sdk';
+import { listed, t } from './texts';
 
 export type FieldValues = Record<string, string | string[] | number | boolean | null>;
 
@@ -8,10 +9,10 @@ export type FieldValues = Record<string, string | string[] | number | boolean | 
 export function shownFields(fields: StorefrontField[], values: FieldValues = {}): { name: string; value: string }[] {
   const given = fields.filter(({ key, type }) => (values[key] ?? null) !== null && type !== 'picture');
   return given.map(({ key, type, label, choice_labels }) => {
-    if (type === 'boolean') return { name: label, value: values[key] ? '是' : '否' };
+    if (type === 'boolean') return { name: label, value: values[key] ? t('Yes') : t('No') };
 
     const texts = [values[key]].flat().map(one => (type.startsWith('choice') && choice_labels[String(one)]) || one);
-    return { name: label, value: texts.join('、') };
+    return { name: label, value: listed(texts) };
   });
 }
 
@@ -21,13 +22,15 @@ export function checkedValues(fields: StorefrontField[], values: FieldValues): F
   for (const { key, type, label, required, min, max } of fields) {
     const value = values[key] ?? '';
     const text = String(value).trim();
-    if (!text && required) throw new Error(`请填写${label}`);
+    if (!text && required) throw new Error(t('Please fill in “{label}”.', { label }));
     if (!text) continue;
 
     const isWithin = (size: number) => size >= (min ?? size) && size <= (max ?? size);
-    if (type === 'integer' && typeof value !== 'number') throw new Error(`${label}应为整数`);
-    if (typeof value === 'number' && !isWithin(value)) throw new Error(`${label}应在 ${min} 到 ${max} 之间`);
-    if (type === 'text' && !isWithin(Array.from(text).length)) throw new Error(`${label}应为 ${min || 1} 到 ${max} 个字`);
+    if (type === 'integer' && typeof value !== 'number') throw new Error(t('“{label}” must be a whole number.', { label }));
+    if (typeof value === 'number' && !isWithin(value))
+      throw new Error(t('“{label}” must be between {min} and {max}.', { label, min, max }));
+    if (type === 'text' && !isWithin(Array.from(text).length))
+      throw new Error(t('“{label}” must have {min} to {max} characters.', { label, min: min || 1, max }));
     checked[key] = value;
   }
   return checked;

@@ -1,14 +1,18 @@
 // What every page does: loading its data, paging through a list, and running a buyer's action once.
 
 import { onLoad, onPullDownRefresh, onReachBottom, onShow } from '@dcloudio/uni-app';
-import { shallowReactive } from 'vue';
+import { shallowReactive, watch } from 'vue';
 import { hasStatus, session } from './api';
+import { prepareTexts } from './language';
 import { decoded, go, type Query } from './navigation';
 import { explain } from './reasons';
 import { loadShop } from './shop';
+import { languageTag, t } from './texts';
 
-/** WeChat cuts a toast off after two lines. */
-const TOAST_CHARS_MAX = 22;
+/** WeChat cuts a toast off after two lines. A Chinese character is as wide as two letters. */
+const TOAST_LETTERS_MAX = 44;
+/** WeChat shows no dialog with a longer button. */
+const BUTTON_CHARS_MAX = 4;
 /** Pages that are read at once while a filter leaves them nearly empty. */
 const SHORT_PAGES_MAX = 5;
 const SCREENFUL_ITEMS = 8;
@@ -17,15 +21,27 @@ export type Loaded<T> = { data?: T; error?: unknown; query: Query; reload(): Pro
 export type Listed<T> = Loaded<T[]> & { hasMore: boolean; more(): Promise<void> };
 export type ListPage<T> = { data: T[]; has_more?: boolean; next_cursor?: string | null };
 
+const button = (text: string) => text.slice(0, BUTTON_CHARS_MAX);
+
 export function toast(title: string): void {
-  if (title.length > TOAST_CHARS_MAX) uni.showModal({ title: '提示', content: title, showCancel: false });
-  else uni.showToast({ title, icon: 'none', duration: 2_500 });
+  const fits = title.replace(/[\u2e80-\uffff]/g, '..').length <= TOAST_LETTERS_MAX;
+  // uni-app passes `confirmText` on under a name that Alipay's alert does not read.
+  const names = { confirmText: button(t('OK')), buttonText: t('OK') };
+  if (fits) uni.showToast({ title, icon: 'none', duration: 2_500 });
+  else uni.showModal({ title: t('Notice'), content: title, showCancel: false, ...names });
 }
 
-export const confirm = async (content: string): Promise<boolean> => !!(await uni.showModal({ title: '提示', content })).confirm;
+export async function confirm(content: string): Promise<boolean> {
+  const buttons = { confirmText: button(t('Yes, go on')), cancelText: button(t('No, go back')) };
+  return !!(await uni.showModal({ title: t('Notice'), content, ...buttons })).confirm;
+}
 
 export function copy(data: string): void {
-  uni.setClipboardData({ data, success: () => toast('已复制'), fail: () => toast('复制失败，请允许使用剪贴板') });
+  uni.setClipboardData({
+    data,
+    success: () => toast(t('Copied')),
+    fail: () => toast(t('To copy, allow access to the clipboard')),
+  });
 }
 
 /** Loads each time that the page is shown, unless it `isKept`. Only the latest request counts. */
@@ -38,6 +54,9 @@ export function usePage<T>(load: (query: Query) => Promise<T>, isKept = () => fa
     const turn = ++latest;
     page.error = undefined;
     try {
+      await prepareTexts();
+      if (turn !== latest) return;
+
       // Legal pages are readable while the shop is closed.
       const [data] = await Promise.all([load(page.query), loadShop().catch(() => {})]);
       if (turn === latest) page.data = data;
@@ -54,6 +73,7 @@ export function usePage<T>(load: (query: Query) => Promise<T>, isKept = () => fa
     customerId = session.value?.customerId;
     if (!page.data || !isKept()) reload();
   });
+  watch(languageTag, () => latest && reload(), { flush: 'sync' });
   onPullDownRefresh(() => reload().then(() => uni.stopPullDownRefresh()));
   return page;
 }

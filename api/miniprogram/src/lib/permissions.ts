@@ -1,4 +1,5 @@
 import { confirm } from './page';
+import { t } from './texts';
 
 /** Alipay's error for a choice of photos that the user has cancelled. */
 const CANCELLED = 11;
@@ -7,5 +8,5 @@ const CANCELLED = 11;
 export async function explainRefusal({ errMsg = '', error }: { errMsg?: string; error?: number }): Promise<undefined> {
   if (errMsg.includes('cancel') || error === CANCELLED) return;
 
-  if (await confirm('无法使用相册，去设置中允许吗？')) uni.openSetting({ fail() {} });
+  if (await confirm(t('No access to your photos. Allow it in the settings?'))) uni.openSetting({ fail() {} });
 }

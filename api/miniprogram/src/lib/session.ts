@@ -6,6 +6,7 @@ import { platform } from '@/platform';
 import { ApiError, call, hasStatus, keepSession, session } from './api';
 import { decoded, type Query } from './navigation';
 import { stored } from './stored';
+import { t } from './texts';
 
 export const customer = shallowRef<Profile>();
 /** The code that an active agent adds to each shared page. */
@@ -62,7 +63,8 @@ export async function beginSession(signedIn: CustomerSignedIn): Promise<void> {
 /** Signs in again, as an erasure requires. The phone's user may have another account than the present one. */
 export async function signInAgain(): Promise<void> {
   const signedIn = await platform?.signIn();
-  if (!signedIn || signedIn.customer.id !== session.value?.customerId) throw new Error('请退出后重新登录，再进行此操作');
+  if (!signedIn || signedIn.customer.id !== session.value?.customerId)
+    throw new Error(t('Please sign out and sign in again to do this.'));
   keepSession(signedIn);
 }
 

@@ -4,20 +4,22 @@ import type { StorefrontShop } from '@sdk';
 import { computed } from 'vue';
 import { call } from './api';
 import { stored } from './stored';
+import { languageTag } from './texts';
 
 const AGE_MS_MAX = 300_000;
 
 export const shop = stored<StorefrontShop | null>('shop', null);
-let loadedMs = 0;
+let last = { ms: 0, tag: '' };
 
 export async function loadShop(): Promise<void> {
-  if (Date.now() - loadedMs < AGE_MS_MAX) return;
+  const tag = languageTag();
+  if (tag === last.tag && Date.now() - last.ms < AGE_MS_MAX) return;
 
-  shop.value = await call('GET /storefront/shop');
-  loadedMs = Date.now();
+  const read = await call('GET /storefront/shop');
+  if (tag !== languageTag()) return;
+  shop.value = read;
+  last = { ms: Date.now(), tag };
 }
-
-export const inChinese = (texts?: Record<string, string> | null): string => texts?.['zh-CN'] ?? texts?.default ?? '';
 
 export const accent = computed(() => shop.value?.look?.accent_colour ?? BUILD.accent);
 

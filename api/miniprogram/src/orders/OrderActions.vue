@@ -6,6 +6,7 @@ import { addToCart } from '@/lib/cart';
 import { go } from '@/lib/navigation';
 import { confirm, toast, useAction } from '@/lib/page';
 import { explain } from '@/lib/reasons';
+import { labelled, t } from '@/lib/texts';
 import { platform } from '@/platform';
 import { hasEnded, hasOpenCase, hasShipped, isDue } from './status';
 
@@ -27,12 +28,14 @@ async function cancel() {
   const { deposit_kept_on_cancel, deposit_refundable, status } = props.order;
   const losesDeposit =
     deposit_kept_on_cancel || (/^(DEPOSIT_PAID|AWAITING_BALANCE)$/.test(status) && deposit_refundable === false);
-  if (await confirm(losesDeposit ? '取消后定金不予退还，确定取消吗？' : '确定取消该订单吗？')) await take('cancel');
+  if (await confirm(losesDeposit ? t('Your deposit will not be refunded. Cancel the order?') : t('Cancel this order?')))
+    await take('cancel');
 }
 
 /** The platform's sheet cannot succeed if the buyer has already confirmed there, so the shop's own question follows it. */
 async function confirmReceipt() {
-  const isConfirmed = (await platform?.confirmReceipt?.(props.order.order_no)) || (await confirm('确认已收到全部商品吗？'));
+  const isConfirmed =
+    (await platform?.confirmReceipt?.(props.order.order_no)) || (await confirm(t('Have you received all the items?')));
   if (isConfirmed) await take('confirm-receipt');
 }
 
@@ -40,11 +43,12 @@ async function buyAgain() {
   const lines = props.order.lines.filter(line => !line.gift);
   const failures: string[] = [];
   for (const { sku_id, quantity, fields, name } of lines) {
-    await addToCart({ sku_id, quantity, fields }).catch(error => failures.push(`${name}：${explain(error)}`));
+    await addToCart({ sku_id, quantity, fields }).catch(error => failures.push(labelled(name, explain(error))));
   }
 
   if (failures.length === lines.length) toast(failures.join('\n'));
-  else if (!failures.length || (await confirm(`${failures.join('\n')}\n其余商品已加入购物车`))) go('/pages/cart/index');
+  else if (!failures.length || (await confirm([...failures, t('The other items were added to your cart')].join('\n'))))
+    go('/pages/cart/index');
 }
 
 const buttons = computed(() => {
@@ -54,17 +58,17 @@ const buttons = computed(() => {
   const mayCancel = !isOver && !hasShipped(order) && !order.replaces && !hasOpenCase(order);
   const mayConfirm = order.allowed_transitions.includes('COMPLETED') && !hasOpenCase(order);
   return [
-    { label: '取消订单', when: mayCancel, work: cancel },
-    { label: '查看物流', when: hasShipped(order) && order.address?.line1, work: () => go('/orders/tracking', { no }) },
-    { label: '再次购买', when: isOver && !order.restock_agent_id, work: buyAgain },
-    { label: '确认收货', when: mayConfirm, isMain: true, work: confirmReceipt },
-    { label: '去付款', when: isDue(order), isMain: true, work: () => go('/buy/pay', { no }) },
+    { label: t('Cancel order'), when: mayCancel, work: cancel },
+    { label: t('Track parcel'), when: hasShipped(order) && order.address?.line1, work: () => go('/orders/tracking', { no }) },
+    { label: t('Buy again'), when: isOver && !order.restock_agent_id, work: buyAgain },
+    { label: t('Confirm receipt'), when: mayConfirm, isMain: true, work: confirmReceipt },
+    { label: t('Pay order'), when: isDue(order), isMain: true, work: () => go('/buy/pay', { no }) },
   ].filter(button => button.when);
 });
 </script>
 
 <template>
-  <view class="row flush-right">
+  <view class="row wrap flush-right">
     <button
       v-for="one in buttons"
       :key="one.label"

@@ -5,6 +5,7 @@ import { ref } from 'vue';
 import FapiaoSheet from '@/components/FapiaoSheet.vue';
 import { call } from '@/lib/api';
 import { useAction } from '@/lib/page';
+import { t } from '@/lib/texts';
 
 const props = defineProps<{ billing: OrderBilling }>();
 const emit = defineEmits<{ change: [] }>();
@@ -23,12 +24,12 @@ const save = (fapiao?: FapiaoTitle) =>
 <template>
   <view>
     <view v-if="billing.fapiao_no" class="card row between">
-      发票
-      <view class="dim">已开具 {{ billing.fapiao_no }}</view>
+      {{ t('Fapiao') }}
+      <view class="dim">{{ t('Issued: {no}', { no: billing.fapiao_no }) }}</view>
     </view>
     <view v-else-if="billing.order?.gross_minor" class="card row" @click="isOpen = true">
-      发票
-      <view class="grow right dim">{{ billing.details?.fapiao?.title ?? '申请开票' }}</view>
+      {{ t('Fapiao') }}
+      <view class="grow right dim">{{ billing.details?.fapiao?.title ?? t('Request fapiao') }}</view>
       <view class="icon i-chevron-right dim" />
     </view>
     <FapiaoSheet v-if="isOpen" :value="billing.details?.fapiao ?? undefined" @choose="save" @close="isOpen = false" />

@@ -1,9 +1,9 @@
 <!-- Shows photos. If it is `editable`, they are local files, which are uploaded only with the request. -->
 <script setup lang="ts">
+import { t } from '@/lib/texts';
 import { PHOTOS_MAX, choosePhotos } from './photos';
 
-const props = withDefaults(defineProps<{ paths: string[]; editable?: boolean; noun?: string; most?: number }>(), {
-  noun: '凭证',
+const props = withDefaults(defineProps<{ paths: string[]; editable?: boolean; forReview?: boolean; most?: number }>(), {
   most: PHOTOS_MAX,
 });
 const emit = defineEmits<{ change: [paths: string[]] }>();
@@ -24,12 +24,19 @@ async function add() {
 <template>
   <view class="row wrap">
     <view v-for="path in paths" :key="path" class="frame">
-      <image class="photo thumb" :src="path" mode="aspectFill" :aria-label="noun" @click="enlarge(path)" />
-      <view v-if="editable" class="remove small" aria-label="删除照片" @click="remove(path)"><view class="icon i-x" /></view>
+      <image
+        class="photo thumb"
+        :src="path"
+        mode="aspectFill"
+        :aria-label="forReview ? t('Photo') : t('Evidence')"
+        @click="enlarge(path)" />
+      <view v-if="editable" class="remove small" :aria-label="t('Remove photo')" @click="remove(path)">
+        <view class="icon i-x" />
+      </view>
     </view>
     <view v-if="editable && paths.length < most" class="photo add stack tight small dim" @click="add">
       <view class="icon i-camera title" />
-      上传{{ noun }}
+      {{ forReview ? t('Add photo') : t('Add proof') }}
     </view>
   </view>
 </template>
@@ -43,6 +50,10 @@ async function add() {
   height: 72px;
 }
 .add {
+  box-sizing: border-box;
+  width: auto;
+  min-width: 72px;
+  padding: 0 6px;
   align-items: center;
   justify-content: center;
   border-radius: 8px;

@@ -5,11 +5,17 @@ import { computed, ref } from 'vue';
 import AppStars from '@/components/AppStars.vue';
 import { call } from '@/lib/api';
 import { confirm, toast, useAction } from '@/lib/page';
+import { labelled, t } from '@/lib/texts';
 import PhotoField from './PhotoField.vue';
 import { photoUploader } from './photos';
 
-const STATUSES = { PENDING: '审核中', PUBLISHED: '已发布', REJECTED: '未通过' };
-const REASONS = { SPAM: '含广告或垃圾信息', ABUSIVE: '含辱骂或违法内容', PERSONAL_DATA: '含个人信息', OFF_TOPIC: '与商品无关' };
+const statusNames = () => ({ PENDING: t('In review'), PUBLISHED: t('Published'), REJECTED: t('Not published') });
+const rejections = () => ({
+  SPAM: t('Contains advertising or spam'),
+  ABUSIVE: t('Contains abusive or illegal content'),
+  PERSONAL_DATA: t('Contains personal data'),
+  OFF_TOPIC: t('Not about the product'),
+});
 
 const props = defineProps<{ no: string; product: ReviewableProduct; isOpen: boolean }>();
 const emit = defineEmits<{ change: [] }>();
@@ -35,13 +41,13 @@ async function submit() {
   await call('POST /reviews', { body: { ...words, pictures, order_no: props.no, product_id: props.product.product_id } });
 
   form.value = undefined;
-  toast('感谢您的评价');
+  toast(t('Thanks for your review'));
   emit('change');
 }
 
 const remove = ({ id }: Review) =>
   action.run(async () => {
-    if (!(await confirm('删除这条评价？'))) return;
+    if (!(await confirm(t('Delete this review?')))) return;
     await call('DELETE /reviews/{review_id}', { path: { review_id: id }, version: '*' });
     emit('change');
   });
@@ -51,33 +57,35 @@ const remove = ({ id }: Review) =>
   <view class="card stack">
     <view class="row">
       <view class="title grow">{{ product.title }}</view>
-      <view v-if="review" class="tag">{{ STATUSES[review.status] }}</view>
+      <view v-if="review" class="tag">{{ statusNames()[review.status] }}</view>
     </view>
     <AppStars large :value="form?.rating ?? review?.rating ?? 0" @choose="edit" />
     <template v-if="form">
-      <view class="line row"><input v-model="form.title" class="input" :maxlength="200" placeholder="一句话总结（选填）" /></view>
-      <textarea v-model="form.text" class="textarea" :maxlength="5000" placeholder="说说您的使用感受（选填）" />
-      <PhotoField :paths="form.photos" editable noun="照片" :most="6" @change="form.photos = $event" />
       <view class="line row">
-        <input v-model="form.author_name" class="input" :maxlength="60" placeholder="昵称，不填则匿名" />
+        <input v-model="form.title" class="input" :maxlength="200" :placeholder="t('Sum it up (optional)')" />
       </view>
-      <view class="small dim">评分、文字、昵称和照片将公开显示。</view>
-      <button class="btn main" :class="{ off: action.isBusy }" @click="action.run(submit)">提交评价</button>
+      <textarea v-model="form.text" class="textarea" :maxlength="5000" :placeholder="t('Tell us what you think (optional)')" />
+      <PhotoField :paths="form.photos" editable for-review :most="6" @change="form.photos = $event" />
+      <view class="line row">
+        <input v-model="form.author_name" class="input" :maxlength="60" :placeholder="t('Nickname (empty for anonymous)')" />
+      </view>
+      <view class="small dim">{{ t('Your stars, words, name and photos will be public.') }}</view>
+      <button class="btn main" :class="{ off: action.isBusy }" @click="action.run(submit)">{{ t('Send review') }}</button>
     </template>
     <template v-else-if="review">
       <view v-if="review.status === 'REJECTED' && review.rejection_reason" class="bad">
-        {{ REASONS[review.rejection_reason] }}
+        {{ rejections()[review.rejection_reason] }}
       </view>
       <view v-if="review.title">{{ review.title }}</view>
       <view v-if="review.text" class="as-typed">{{ review.text }}</view>
-      <PhotoField v-if="urls.length" :paths="urls" noun="照片" />
-      <view v-if="review.reply" class="chip as-typed">商家回复：{{ review.reply }}</view>
+      <PhotoField v-if="urls.length" :paths="urls" for-review />
+      <view v-if="review.reply" class="chip as-typed">{{ labelled(t('Reply from the shop'), review.reply) }}</view>
       <view class="row flush-right">
-        <button v-if="!review.rejection_reason" class="btn small" @click="remove(review)">删除</button>
-        <button v-if="isOpen" class="btn small" @click="edit(review.rating)">修改</button>
+        <button v-if="!review.rejection_reason" class="btn small" @click="remove(review)">{{ t('Delete') }}</button>
+        <button v-if="isOpen" class="btn small" @click="edit(review.rating)">{{ t('Change') }}</button>
       </view>
     </template>
-    <view v-else class="small dim">点击星星开始评价</view>
+    <view v-else class="small dim">{{ t('Tap the stars to write a review') }}</view>
   </view>
 </template>
 

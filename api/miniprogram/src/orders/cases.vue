@@ -8,25 +8,26 @@ import { money } from '@/lib/format';
 import { go } from '@/lib/navigation';
 import { OPEN_CASES } from '@/lib/orders';
 import { useTabs } from '@/lib/tabs';
+import { t } from '@/lib/texts';
 import { caseStanding, kindOf } from './aftersales';
 
-const TABS = [
-  { label: '全部', statuses: '' },
-  { label: '处理中', statuses: OPEN_CASES },
+const tabsOf = () => [
+  { label: t('All'), statuses: '' },
+  { label: t('In progress'), statuses: OPEN_CASES },
 ];
 
-const { list, current, select } = useTabs(TABS, ({ statuses }, cursor) => {
+const { tabs, list, current, select } = useTabs(tabsOf, ({ statuses }, cursor) => {
   requireSession();
   return call('GET /aftersales', { query: { status_in: statuses, cursor } });
 });
 </script>
 
 <template>
-  <TabRow :tabs="TABS" :current="current" @select="select" />
+  <TabRow :tabs="tabs" :current="current" @select="select" />
   <AppScreen :page="list">
     <view v-for="one in list.data" :key="one.id" class="card stack" @click="go('/orders/case', { id: one.id })">
       <view class="row">
-        <view class="small dim grow">订单号 {{ one.short_no ?? one.order_no }}</view>
+        <view class="small dim grow">{{ t('Order {no}', { no: one.short_no ?? one.order_no }) }}</view>
         <view class="tag">{{ kindOf(one).label }}</view>
       </view>
       <GoodsLine
@@ -34,13 +35,13 @@ const { list, current, select } = useTabs(TABS, ({ statuses }, cursor) => {
         :key="line.line_id"
         :name="line.name"
         :picture="line.picture"
-        :note="`${line.quantity} 件`" />
+        :note="t('{n} item|{n} items', { n: line.quantity })" />
       <view class="chip row">
         <view class="accent grow">{{ caseStanding(one).label }}</view>
         <view v-if="one.amount.amount">{{ money(one.amount) }}</view>
         <view class="icon i-chevron-right dim" />
       </view>
     </view>
-    <ListEnd :list="list" empty="暂无售后记录，可在订单详情中申请" />
+    <ListEnd :list="list" :empty="t('No cases yet. You can open one from an order.')" />
   </AppScreen>
 </template>

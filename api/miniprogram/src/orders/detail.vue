@@ -16,6 +16,7 @@ import { dateTime, money } from '@/lib/format';
 import { go } from '@/lib/navigation';
 import { copy, toast, useAction, usePage } from '@/lib/page';
 import { usePolling } from '@/lib/polling';
+import { t } from '@/lib/texts';
 import { caseStanding, kindOf, kindsFor } from './aftersales';
 import { loadParcels } from './parcels';
 import { hasEnded, hasShipped, isDue, lineNote, standingOf } from './status';
@@ -79,18 +80,18 @@ const needsBankAccount = computed(() =>
 );
 
 function factsOf({ created_at, receipts, deadlines, shipping_method, note, field_entries = [] }: Order) {
-  const times = {
-    下单时间: created_at,
-    付款时间: receipts?.[0]?.time,
-    尾款开始: deadlines?.balance_from,
-    尾款截止: deadlines?.balance_until,
-    自动确认收货: deadlines?.confirm_at,
-    售后截止: page.data?.returnable?.until,
-  };
+  const times = [
+    [t('Ordered on'), created_at],
+    [t('Paid on'), receipts?.[0]?.time],
+    [t('Balance due from'), deadlines?.balance_from],
+    [t('Balance due by'), deadlines?.balance_until],
+    [t('Receipt auto-confirmed on'), deadlines?.confirm_at],
+    [t('Returns until'), page.data?.returnable?.until],
+  ];
   return [
-    ...Object.entries(times).map(([label, time]) => [label, time && dateTime(time)]),
-    ['配送方式', shipping_method?.name],
-    ['买家留言', note],
+    ...times.map(([label, time]) => [label, time && dateTime(time)]),
+    [t('Delivery method'), shipping_method?.name],
+    [t('Your note'), note],
     ...field_entries.map(({ label, text }) => [label, text]),
   ];
 }
@@ -99,7 +100,7 @@ const move = (address: Address) =>
   action.run(async () => {
     await call('POST /orders/{order_no}/address', { path: { order_no: page.query.no ?? '' }, body: { address } });
     await page.reload();
-    toast('地址已修改');
+    toast(t('Address changed'));
   });
 </script>
 
@@ -110,9 +111,11 @@ const move = (address: Address) =>
         <view class="grow">
           <view class="headline">{{ standingOf(order).label }}</view>
           <view v-if="isDue(order) && payBy && !order.replaces">
-            剩余
-            <AppCountdown :until="payBy" @end="page.reload()" />
-            ，超时自动取消
+            <view>
+              {{ t('Time remaining') }}
+              <AppCountdown :until="payBy" @end="page.reload()" />
+            </view>
+            <view>{{ t('Unpaid orders are then cancelled') }}</view>
           </view>
           <view v-else>{{ standingOf(order).text }}</view>
         </view>
@@ -133,7 +136,7 @@ const move = (address: Address) =>
         </view>
         <view class="cell">
           <view class="grow"><AddressLines :address="order.address" /></view>
-          <button v-if="page.data.addresses" class="btn small" @click="isMoving = true">修改</button>
+          <button v-if="page.data.addresses" class="btn small" @click="isMoving = true">{{ t('Change') }}</button>
         </view>
       </view>
       <view v-for="one in page.data.cases" :key="one.id" class="card row" @click="go('/orders/case', { id: one.id })">
@@ -142,8 +145,8 @@ const move = (address: Address) =>
         <view class="icon i-chevron-right dim" />
       </view>
       <view v-if="page.data.reviewable.length" class="card row" @click="go('/orders/review', { no: order.order_no })">
-        <view class="grow">商品评价</view>
-        <view class="accent">{{ page.data.reviewable.every(one => one.review) ? '查看评价' : '去评价' }}</view>
+        <view class="grow">{{ t('Product reviews') }}</view>
+        <view class="accent">{{ page.data.reviewable.every(one => one.review) ? t('View reviews') : t('Review items') }}</view>
         <view class="icon i-chevron-right dim" />
       </view>
       <view class="card stack">
@@ -161,37 +164,45 @@ const move = (address: Address) =>
       <view v-if="page.data.refunds.length || order.refund_due" class="card stack">
         <view v-for="refund in page.data.refunds" :key="refund.id" class="row">
           <view class="grow">
-            <view>{{ refund.status === 'SUCCEEDED' ? '退款成功' : '退款处理中' }}</view>
+            <view>{{ refund.status === 'SUCCEEDED' ? t('Refund complete') : t('Refund in progress') }}</view>
             <view class="small dim">{{ dateTime(refund.created_at) }}</view>
-            <view v-if="refund.payouts.some(one => one.debt_minor)" class="small dim">其中部分已抵扣应退回的佣金</view>
+            <view v-if="refund.payouts.some(one => one.debt_minor)" class="small dim">
+              {{ t('Part of it was offset against commission that you owed back') }}
+            </view>
           </view>
           <AppPrice :value="refund.amount" :size="16" />
         </view>
-        <view v-if="order.refund_due && !page.data.refunds.length">待退款 {{ money(order.refund_due) }}</view>
-        <view v-if="needsBankAccount" class="small dim">这笔退款由商家转账，请联系商家提供收款账户。</view>
+        <view v-if="order.refund_due && !page.data.refunds.length">
+          {{ t('Refund due: {amount}', { amount: money(order.refund_due) }) }}
+        </view>
+        <view v-if="needsBankAccount" class="small dim">
+          {{ t('The shop pays this refund by transfer. Please give it your account details.') }}
+        </view>
       </view>
       <view v-for="no in linked" :key="no" class="card row between" @click="go('/orders/detail', { no })">
-        查看关联订单
+        {{ t('View related order') }}
         <view class="icon i-chevron-right dim" />
       </view>
       <view class="card stack">
         <view class="row" @click="copy(order.short_no ?? order.order_no)">
-          <view class="dim">订单编号</view>
+          <view class="dim">{{ t('Order no.') }}</view>
           <view class="grow right">{{ order.short_no ?? order.order_no }}</view>
-          <view class="tag">复制</view>
+          <view class="tag">{{ t('Copy') }}</view>
         </view>
         <FactRows :facts="factsOf(order)" />
       </view>
       <OrderFapiao v-if="page.data.billing" :billing="page.data.billing" @change="page.reload()" />
       <view v-for="(card, at) in page.data.cards" :key="at" class="card">
         <GiftCardFace :card="card">
-          <button v-if="card.code" class="btn small" @click="copy(card.code)">复制卡密</button>
+          <button v-if="card.code" class="btn small" @click="copy(card.code)">{{ t('Copy the code') }}</button>
         </GiftCardFace>
       </view>
       <OrderInvoices v-if="page.data.invoices.length" :invoices="page.data.invoices" />
       <ContactButton />
       <view class="bar flush-right">
-        <button v-if="mayRequest" class="btn small" @click="go('/orders/request', { no: order.order_no })">申请售后</button>
+        <button v-if="mayRequest" class="btn small" @click="go('/orders/request', { no: order.order_no })">
+          {{ t('Return or refund') }}
+        </button>
         <OrderActions :order="order" @change="page.reload()" />
       </view>
       <AddressSheet

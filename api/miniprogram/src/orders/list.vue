@@ -10,14 +10,15 @@ import ListEnd from '@/components/ListEnd.vue';
 import TabRow from '@/components/TabRow.vue';
 import { call } from '@/lib/api';
 import { go } from '@/lib/navigation';
-import { ORDER_GROUPS } from '@/lib/orders';
+import { orderGroups } from '@/lib/orders';
 import { useTabs } from '@/lib/tabs';
+import { t } from '@/lib/texts';
 import { hasOpenCase, lineNote, standingOf } from './status';
 import OrderActions from './OrderActions.vue';
 
 const LINES_SHOWN = 3;
 
-const { list, current, select } = useTabs(ORDER_GROUPS, async ({ statuses }, cursor, { restocks }) => {
+const { tabs, list, current, select } = useTabs(orderGroups, async ({ statuses }, cursor, { restocks }) => {
   const orders = await call('GET /me/orders', { query: { status_in: statuses, cursor, limit: 10 } });
   return { ...orders, data: orders.data.filter(order => !restocks || order.restock_agent_id) };
 });
@@ -33,14 +34,14 @@ onShow(() => touched.value && list.data && refresh(touched.value));
 </script>
 
 <template>
-  <TabRow :tabs="ORDER_GROUPS" :current="current" @select="select" />
+  <TabRow :tabs="tabs" :current="current" @select="select" />
   <AppScreen :page="list">
     <view v-for="order in list.data" :key="order.id" class="card stack" @click="touched = order.order_no">
       <view class="stack" @click="go('/orders/detail', { no: order.order_no })">
         <view class="row">
-          <view class="small dim grow">订单号 {{ order.short_no ?? order.order_no }}</view>
-          <view v-if="order.restock_agent_id" class="tag">进货</view>
-          <view v-if="hasOpenCase(order)" class="tag">售后中</view>
+          <view class="small dim grow">{{ t('Order {no}', { no: order.short_no ?? order.order_no }) }}</view>
+          <view v-if="order.restock_agent_id" class="tag">{{ t('Restock order') }}</view>
+          <view v-if="hasOpenCase(order)" class="tag">{{ t('Case open') }}</view>
           <view class="accent">{{ standingOf(order).label }}</view>
         </view>
         <GoodsLine
@@ -53,12 +54,12 @@ onShow(() => touched.value && list.data && refresh(touched.value));
           <text class="dim">×{{ line.quantity }}</text>
         </GoodsLine>
         <view class="row tight flush-right">
-          <text class="small dim">共 {{ unitsOf(order) }} 件，合计</text>
+          <text class="small dim">{{ t('{n} item, total|{n} items, total', { n: unitsOf(order) }) }}</text>
           <AppPrice :value="order.totals.grand_total" />
         </view>
       </view>
       <OrderActions :order="order" @change="refresh(order.order_no)" />
     </view>
-    <ListEnd :list="list" empty="还没有相关订单" />
+    <ListEnd :list="list" :empty="t('No orders here yet')" />
   </AppScreen>
 </template>

@@ -13,13 +13,14 @@ import { back, replace } from '@/lib/navigation';
 import { useAction, usePage } from '@/lib/page';
 import { usePreview } from '@/lib/preview';
 import { explain } from '@/lib/reasons';
-import { REASON_CHARS_MAX, kindsFor, linesFor } from './aftersales';
+import { labelled, t } from '@/lib/texts';
+import { REASON_CHARS_MAX, kindsFor, linesFor, type CaseKind } from './aftersales';
 import { photoUploader } from './photos';
 import { lineNote } from './status';
 import PhotoField from './PhotoField.vue';
 
-/** Leaves room for the chosen reason. */
-const DETAILS_CHARS_MAX = REASON_CHARS_MAX - 10;
+/** The least room that the details leave for the chosen reason. */
+const CHOSEN_CHARS_MIN = 10;
 
 const page = usePage(
   async ({ no = '' }) => {
@@ -29,17 +30,21 @@ const page = usePage(
       call('GET /orders/{order_no}', { path }),
       call('GET /orders/{order_no}/returnable', { path }),
     ]);
-    return { order, returnable, kinds: kindsFor(returnable, order) };
+    return { order, returnable };
   },
   () => true,
 );
 
 const action = useAction();
 const uploadPhotos = photoUploader();
-const form = reactive({ kind: 0, reason: '', details: '', amount: '', photos: [] as string[] });
+const form = reactive({ kind: 0, reason: -1, details: '', amount: '', photos: [] as string[] });
 const units = reactive<Record<number, number>>({});
 const replacements = reactive<Record<number, string>>({});
-const kind = computed(() => page.data?.kinds[form.kind]);
+const kinds = computed(() => (page.data ? kindsFor(page.data.returnable, page.data.order) : []));
+const kind = computed<CaseKind | undefined>(() => kinds.value[form.kind]);
+const detailsCharsMax = computed(
+  () => REASON_CHARS_MAX - Math.max(CHOSEN_CHARS_MIN, ...(kind.value?.reasons ?? []).map(one => labelled(one, '').length)),
+);
 
 const lines = computed(() => {
   const all = page.data && kind.value ? linesFor(page.data.returnable, kind.value) : [];
@@ -52,7 +57,9 @@ function replacementOf({ line_id, sku_id, exchanges }: ReturnableLine): string {
 }
 
 const choiceText = ({ name, difference, in_stock }: ExchangeChoice) =>
-  [name, difference.amount && `差价 ${money(difference)}`, !in_stock && '缺货'].filter(Boolean).join(' · ');
+  [name, difference.amount && t('Difference {amount}', { amount: money(difference) }), !in_stock && t('Out of stock')]
+    .filter(Boolean)
+    .join(' · ');
 
 function request() {
   const chosen = lines.value.filter(line => line.quantity);
@@ -74,9 +81,12 @@ const preview = usePreview(request, body => call('POST /aftersales', { query: { 
 
 async function submit() {
   const body = request();
-  const reason = [form.reason, form.details.trim()].filter(Boolean).join('：');
-  if (!body) throw new Error(kind.value?.type === 'CLAIM' ? '请选择商品并填写金额' : '请选择商品数量');
-  if (!reason) throw new Error('请选择或填写原因');
+  const chosen = kind.value?.reasons[form.reason];
+  const details = form.details.trim();
+  const reason = chosen && details ? labelled(chosen, details) : chosen || details;
+  if (!body)
+    throw new Error(kind.value?.type === 'CLAIM' ? t('Choose the items and enter an amount') : t('Choose how many items'));
+  if (!reason) throw new Error(t('Choose or enter a reason'));
 
   const evidence = await uploadPhotos(body.order_no, kind.value?.shipped ? form.photos : []);
   const { id } = await call('POST /aftersales', { body: { ...body, reason, evidence } });
@@ -88,14 +98,14 @@ async function submit() {
   <AppScreen :page="page">
     <template v-if="page.data && kind">
       <view class="card stack">
-        <view class="title">售后类型</view>
+        <view class="title">{{ t('Case type') }}</view>
         <view class="row wrap">
           <view
-            v-for="(one, at) in page.data.kinds"
+            v-for="(one, at) in kinds"
             :key="at"
             class="chip"
             :class="{ on: at === form.kind }"
-            @click="Object.assign(form, { kind: at, reason: '' })">
+            @click="Object.assign(form, { kind: at, reason: -1 })">
             {{ one.label }}
           </view>
         </view>
@@ -106,7 +116,7 @@ async function submit() {
           <AppStepper :value="line.quantity" :min="0" :max="line.max" @change="units[line.line_id] = $event" />
         </GoodsLine>
         <view v-if="kind.type === 'EXCHANGE' && line.quantity" class="row wrap">
-          <view class="dim">换成</view>
+          <view class="dim">{{ t('Exchange for') }}</view>
           <view
             v-for="one in line.exchanges"
             :key="one.sku_id"
@@ -118,48 +128,55 @@ async function submit() {
         </view>
       </view>
       <view v-if="kind.type === 'CLAIM'" class="card row">
-        <view class="label">补偿金额</view>
-        <input v-model="form.amount" class="input" type="digit" placeholder="请输入金额" />
+        <view class="label">{{ t('Amount claimed') }}</view>
+        <input v-model="form.amount" class="input" type="digit" :placeholder="t('Enter an amount')" />
       </view>
       <view class="card stack">
-        <view class="title">申请原因</view>
+        <view class="title">{{ t('Your reason') }}</view>
         <view class="row wrap">
           <view
-            v-for="one in kind.reasons"
-            :key="one"
+            v-for="(one, at) in kind.reasons"
+            :key="at"
             class="chip"
-            :class="{ on: one === form.reason }"
-            @click="form.reason = one === form.reason ? '' : one">
+            :class="{ on: at === form.reason }"
+            @click="form.reason = at === form.reason ? -1 : at">
             {{ one }}
           </view>
         </view>
         <textarea
           v-model="form.details"
           class="textarea"
-          :maxlength="DETAILS_CHARS_MAX"
-          placeholder="补充说明，有助于商家更快处理" />
+          :maxlength="detailsCharsMax"
+          :placeholder="t('More details help the shop to answer sooner')" />
         <PhotoField v-if="kind.shipped" :paths="form.photos" editable @change="form.photos = $event" />
       </view>
       <view class="bar">
         <view class="grow">
           <view v-if="preview.error" class="small bad">{{ explain(preview.error) }}</view>
           <view v-else-if="preview.data?.surcharge.amount">
-            需补差价
+            {{ t('Extra to pay') }}
             <AppPrice :value="preview.data.surcharge" />
           </view>
           <view v-else-if="preview.data">
             <view>
-              预计退款
+              {{ t('Estimated refund') }}
               <AppPrice :value="preview.data.amount" />
             </view>
-            <view v-if="page.data.order.promotions?.length" class="small dim">按实付计算，未退的赠品可能折价扣除</view>
+            <view v-if="page.data.order.promotions?.length" class="small dim">
+              {{ t('Based on what you paid. Gifts that you keep may be deducted.') }}
+            </view>
           </view>
         </view>
         <button class="btn main" :class="{ off: action.isBusy }" @click="action.run(submit)">
-          {{ action.isBusy ? '提交中…' : '提交申请' }}
+          {{ action.isBusy ? t('Submitting…') : t('Send request') }}
         </button>
       </view>
     </template>
-    <EmptyState v-else icon="i-package-open" text="该订单没有可申请售后的商品，如有疑问请联系商家" button="返回" @act="back" />
+    <EmptyState
+      v-else
+      icon="i-package-open"
+      :text="t('Nothing in this order can be returned or refunded. Contact the shop if you have questions.')"
+      :button="t('Back')"
+      @act="back" />
   </AppScreen>
 </template>

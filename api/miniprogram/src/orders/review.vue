@@ -5,6 +5,7 @@ import { call, requireSession } from '@/lib/api';
 import { dateTime } from '@/lib/format';
 import { back } from '@/lib/navigation';
 import { usePage } from '@/lib/page';
+import { t } from '@/lib/texts';
 import ReviewCard from './ReviewCard.vue';
 
 const page = usePage(({ no: order_no = '' }) => {
@@ -16,7 +17,9 @@ const page = usePage(({ no: order_no = '' }) => {
 <template>
   <AppScreen :page="page">
     <template v-if="page.data?.products.length">
-      <view v-if="page.data.until" class="notice">{{ dateTime(page.data.until) }} 前可评价，逾期不会默认好评</view>
+      <view v-if="page.data.until" class="notice">
+        {{ t('You can write a review until {time}. No rating is given automatically.', { time: dateTime(page.data.until) }) }}
+      </view>
       <ReviewCard
         v-for="product in page.data.products"
         :key="product.product_id"
@@ -25,6 +28,6 @@ const page = usePage(({ no: order_no = '' }) => {
         :is-open="!!page.data.until"
         @change="page.reload()" />
     </template>
-    <EmptyState v-else icon="i-package-open" text="该订单没有可评价的商品" button="返回" @act="back" />
+    <EmptyState v-else icon="i-package-open" :text="t('Nothing in this order can be reviewed')" :button="t('Back')" @act="back" />
   </AppScreen>
 </template>

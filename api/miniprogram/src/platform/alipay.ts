@@ -1,4 +1,5 @@
 import { call } from '@/lib/api';
+import { t } from '@/lib/texts';
 import type { Platform } from './platform';
 
 /** Paid, in progress, and unknown. */
@@ -13,7 +14,9 @@ export function alipay(host: typeof my): Platform {
 
   return {
     name: 'alipay',
-    title: '支付宝',
+    get title() {
+      return t('Alipay');
+    },
     offersSignIn: methods => !!methods.alipay_app_id,
     signIn: async () => call('POST /auth/alipay', { body: { code: await code(), session: 'token' } }),
     link: async current_password => call('POST /me/identities/alipay', { body: { code: await code(), current_password } }),

@@ -4,7 +4,7 @@ import type { CustomerSignedIn, NewPayment, SignInMethods } from '@sdk';
 export interface Platform {
   /** Also the name of its payment method. */
   name: 'wechat' | 'alipay';
-  title: string;
+  readonly title: string;
   offersSignIn(methods: SignInMethods): boolean;
   signIn(): Promise<CustomerSignedIn>;
   /** Adds the phone's user to the customer who is signed in. */

@@ -1,4 +1,5 @@
 import { call } from '@/lib/api';
+import { t } from '@/lib/texts';
 import type { Platform } from './platform';
 
 type PaymentParams = Pick<WechatMiniprogram.RequestPaymentOption, 'timeStamp' | 'nonceStr' | 'package' | 'paySign'>;
@@ -40,7 +41,9 @@ export function wechat(host: WechatMiniprogram.Wx & BusinessViews): Platform {
 
   return {
     name: 'wechat',
-    title: '微信',
+    get title() {
+      return t('WeChat');
+    },
     offersSignIn: methods => methods.wechat_apps.some(app => app.app_id === app_id),
     signIn: async () => call('POST /auth/wechat', { body: { app_id, code: await code(), session: 'token' } }),
     link: async current_password =>
@@ -81,7 +84,10 @@ export function wechat(host: WechatMiniprogram.Wx & BusinessViews): Platform {
         new Promise((done, refuse) => {
           // Old versions of WeChat have no such prompt.
           if (!host.requirePrivacyAuthorize) return done();
-          host.requirePrivacyAuthorize({ success: () => done(), fail: () => refuse(new Error('同意隐私保护指引后才能登录')) });
+          host.requirePrivacyAuthorize({
+            success: () => done(),
+            fail: () => refuse(new Error(t('Please accept the privacy guide to sign in.'))),
+          });
         }),
       open: () => host.openPrivacyContract({}),
     },

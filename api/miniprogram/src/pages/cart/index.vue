@@ -26,6 +26,7 @@ import { go } from '@/lib/navigation';
 import { confirm, toast, useAction, usePage } from '@/lib/page';
 import { usePreview } from '@/lib/preview';
 import { explain } from '@/lib/reasons';
+import { labelled, t, withSemicolons } from '@/lib/texts';
 
 const page = usePage(
   async () => (await Promise.all([call('GET /storefront/fields', { query: { on: 'line' } }), loadCart()]))[0].data,
@@ -47,11 +48,20 @@ const notice = computed(() => {
   return warnings.value.find(one => !one.sku_id && one.code !== 'NOT_DELIVERABLE')?.text;
 });
 
+const totalNote = computed(() => {
+  if (!totals.value) return '';
+
+  const { discount, shipping } = totals.value;
+  if (!discount.amount) return shipping.amount ? t('Incl. delivery') : t('Excl. delivery');
+
+  const amount = money(discount);
+  return shipping.amount ? t('{amount} off, incl. delivery', { amount }) : t('{amount} off, excl. delivery', { amount });
+});
+
 const noteOf = (line: Line) =>
-  shownFields(page.data ?? [], line.fields)
-    .map(one => `${one.name}：${one.value}`)
-    .join('；');
-const warningOf = (line: Line) => (line.sellable ? warnings.value.find(one => one.sku_id === line.sku_id)?.text : '商品已失效');
+  withSemicolons(shownFields(page.data ?? [], line.fields).map(one => labelled(one.name, one.value)));
+const warningOf = (line: Line) =>
+  line.sellable ? warnings.value.find(one => one.sku_id === line.sku_id)?.text : t('No longer available');
 const open = (line: Line) => line.product_slug && go('/pages/product/index', { id: line.product_slug, sku: line.sku_id });
 
 /** No tap is ignored, because changes take turns. After a failure, the cart may have changed or have been ordered elsewhere. */
@@ -59,11 +69,11 @@ const change = (work: () => Promise<unknown>) =>
   useAction().run(() => work().catch(error => page.reload().then(() => Promise.reject(error))));
 
 async function count(line: Line, quantity: number) {
-  if (quantity || (await confirm(`删除“${line.name}”？`))) await change(() => setQuantity(line, quantity));
+  if (quantity || (await confirm(t('Delete “{name}”?', { name: line.name })))) await change(() => setQuantity(line, quantity));
 }
 
 const toggle = ({ id }: Line) => setTicked(line => (line.id === id ? !line.isTicked : line.isTicked));
-const checkOut = () => (units.value ? change(buyTicked) : toast('请先选择商品'));
+const checkOut = () => (units.value ? change(buyTicked) : toast(t('Select items first')));
 </script>
 
 <template>
@@ -71,7 +81,7 @@ const checkOut = () => (units.value ? change(buyTicked) : toast('请先选择商
     <template v-if="lines.length">
       <view v-if="notice" class="notice">{{ notice }}</view>
       <view v-for="line in lines" :key="line.id" class="card row">
-        <view class="pick" :aria-label="`选择${line.name}`" @click="toggle(line)">
+        <view class="pick" :aria-label="t('Select {name}', { name: line.name })" @click="toggle(line)">
           <AppTick :checked="line.isTicked" />
         </view>
         <view class="grow">
@@ -80,31 +90,35 @@ const checkOut = () => (units.value ? change(buyTicked) : toast('请先选择商
           </GoodsLine>
           <view class="foot row small">
             <text class="grow bad">{{ warningOf(line) }}</text>
-            <text class="dim" @click="count(line, 0)">删除</text>
+            <text class="dim" @click="count(line, 0)">{{ t('Delete') }}</text>
           </view>
         </view>
       </view>
       <view class="bar">
         <view class="row" @click="setTicked(() => !isAllTicked)">
           <AppTick :checked="isAllTicked" />
-          <text>全选</text>
+          <text>{{ t('Select all') }}</text>
         </view>
         <view class="grow right">
           <template v-if="totals">
             <view>
-              合计：
+              {{ labelled(t('Total'), '') }}
               <AppPrice :value="totals.grand_total" />
             </view>
-            <view class="small dim">
-              {{ totals.discount.amount ? `已减 ${money(totals.discount)}，` : ''
-              }}{{ totals.shipping.amount ? '含运费' : '不含运费' }}
-            </view>
+            <view class="small dim">{{ totalNote }}</view>
           </template>
         </view>
-        <button class="btn main" :class="{ off: !units }" @click="action.run(checkOut)">结算({{ units }})</button>
+        <button class="btn main" :class="{ off: !units }" @click="action.run(checkOut)">
+          {{ t('Check out ({n})', { n: units }) }}
+        </button>
       </view>
     </template>
-    <EmptyState v-else icon="i-shopping-cart" text="购物车还是空的" button="去逛逛" @act="go('/pages/home/index')" />
+    <EmptyState
+      v-else
+      icon="i-shopping-cart"
+      :text="t('Your cart is empty')"
+      :button="t('Start shopping')"
+      @act="go('/pages/home/index')" />
   </AppScreen>
 </template>
 

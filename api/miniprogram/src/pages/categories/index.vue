@@ -7,13 +7,14 @@ import SearchLink from '@/components/SearchLink.vue';
 import { call } from '@/lib/api';
 import { useList, usePage } from '@/lib/page';
 import { useShare } from '@/lib/share';
+import { t } from '@/lib/texts';
 
 const top = ref('');
 const chosen = ref('');
 const page = usePage(async () => (await call('GET /storefront/categories')).data);
 const list = useList(cursor => call('GET /storefront/products', { query: { cursor, category: chosen.value } }));
 const below = (parent: string | null) => [
-  { id: parent ?? '', name: '全部' },
+  { id: parent ?? '', name: t('All') },
   ...(page.data ?? []).filter(one => one.parent_id === parent),
 ];
 useShare(() => ({ path: '/pages/categories/index' }));
@@ -53,7 +54,7 @@ function choose(topId: string, id: string) {
             </view>
           </view>
           <view class="head"><ProductTiles :tiles="list.data ?? []" layout="list" /></view>
-          <ListEnd :list="list" empty="该分类暂无商品" />
+          <ListEnd :list="list" :empty="t('No products in this category yet')" />
         </scroll-view>
       </view>
     </view>

@@ -3,7 +3,7 @@ import type { StorefrontSection } from '@sdk';
 import ProductTiles from '@/components/ProductTiles.vue';
 import { styledHtml } from '@/lib/format';
 import { go } from '@/lib/navigation';
-import { inChinese } from '@/lib/shop';
+import { t, translated } from '@/lib/texts';
 import { follow } from './links';
 
 const props = defineProps<{ section: StorefrontSection }>();
@@ -19,8 +19,8 @@ function open() {
   <view v-if="section.kind === 'PRODUCTS'">
     <template v-if="section.products.length">
       <view class="heading row tight" @click="open">
-        <view class="title grow">{{ section.heading ?? '店长推荐' }}</view>
-        <text class="small dim">{{ inChinese(section.button?.label) || '更多' }}</text>
+        <view class="title grow">{{ section.heading ?? t('Our picks') }}</view>
+        <text class="small dim">{{ translated(section.button?.label) || t('More') }}</text>
         <view class="icon small dim i-chevron-right" />
       </view>
       <ProductTiles :tiles="section.products" />
@@ -46,7 +46,7 @@ function open() {
         <view class="title">{{ section.heading }}</view>
         <rich-text v-if="section.text_html" class="small dim" :nodes="styledHtml(section.text_html)" />
       </view>
-      <button v-if="section.button" class="btn main small" @click="open">{{ inChinese(section.button.label) }}</button>
+      <button v-if="section.button" class="btn main small" @click="open">{{ translated(section.button.label) }}</button>
     </view>
   </view>
 </template>

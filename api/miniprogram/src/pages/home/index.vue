@@ -10,7 +10,8 @@ import { call } from '@/lib/api';
 import { go } from '@/lib/navigation';
 import { useList, usePage } from '@/lib/page';
 import { momentsCard, useShare } from '@/lib/share';
-import { inChinese, shop } from '@/lib/shop';
+import { shop } from '@/lib/shop';
+import { t, translated } from '@/lib/texts';
 import HomeSection from './HomeSection.vue';
 import { follow } from './links';
 
@@ -37,14 +38,14 @@ onShareTimeline(momentsCard);
       <SearchLink />
       <view v-if="look?.announcement" class="notice row" @click="follow(look?.announcement?.url)">
         <view class="icon i-volume-2" />
-        <text class="grow">{{ inChinese(look.announcement.label) }}</text>
+        <text class="grow">{{ translated(look.announcement.label) }}</text>
       </view>
       <HomeSection v-for="(section, at) in page.data.sections" :key="at" :section="section" />
 
       <view v-if="page.data.coupons.length" class="card stack">
         <view class="row tight" @click="go('/buy/coupons')">
-          <view class="title grow">领券中心</view>
-          <text class="small dim">更多</text>
+          <view class="title grow">{{ t('Coupons to claim') }}</view>
+          <text class="small dim">{{ t('More') }}</text>
           <view class="icon small dim i-chevron-right" />
         </view>
         <CouponOffers :coupons="page.data.coupons" @change="page.reload()" />
@@ -52,7 +53,7 @@ onShareTimeline(momentsCard);
       <view v-if="page.data.flash_sales.length" class="card stack">
         <view class="row tight title">
           <view class="icon accent i-zap" />
-          <text>限时秒杀</text>
+          <text>{{ t('Flash sale') }}</text>
         </view>
         <scroll-view scroll-x>
           <ProductTiles :tiles="page.data.flash_sales" :layout="page.data.flash_sales.length > 2 ? 'strip' : 'list'" />
@@ -60,9 +61,9 @@ onShareTimeline(momentsCard);
       </view>
       <HomeSection v-for="(section, at) in page.data.below" :key="at" :section="section" />
 
-      <view class="heading title">全部商品</view>
+      <view class="heading title">{{ t('All products') }}</view>
       <ProductTiles :tiles="list.data ?? []" />
-      <ListEnd :list="list" empty="商品正在上架，敬请期待" />
+      <ListEnd :list="list" :empty="t('Products are coming soon')" />
     </template>
   </AppScreen>
 </template>

@@ -2,6 +2,7 @@
 import type { StorefrontReview } from '@sdk';
 import AppStars from '@/components/AppStars.vue';
 import { dateTime } from '@/lib/format';
+import { labelled, t } from '@/lib/texts';
 
 const props = defineProps<{ review: StorefrontReview }>();
 
@@ -11,11 +12,11 @@ const enlarge = (current: number) => uni.previewImage({ current, urls: props.rev
 <template>
   <view class="stack tight">
     <view class="row">
-      <view class="grow clamp">{{ review.author_name || '匿名用户' }}</view>
+      <view class="grow clamp">{{ review.author_name || t('Anonymous') }}</view>
       <AppStars :value="review.rating" />
     </view>
     <view class="small dim">
-      {{ dateTime(review.written_at) }} · {{ review.is_verified ? '已验证购买' : '导入的评价，未经验证' }}
+      {{ dateTime(review.written_at) }} · {{ review.is_verified ? t('Verified purchase') : t('Imported, not verified') }}
     </view>
     <view v-if="review.title" class="title">{{ review.title }}</view>
     <view v-if="review.text" class="as-typed">{{ review.text }}</view>
@@ -26,10 +27,10 @@ const enlarge = (current: number) => uni.previewImage({ current, urls: props.rev
         class="thumb"
         :src="picture.medium_url"
         mode="aspectFill"
-        aria-label="买家照片"
+        :aria-label="t('Photo by the reviewer')"
         lazy-load
         @click="enlarge(at)" />
     </view>
-    <view v-if="review.reply" class="chip as-typed">商家回复：{{ review.reply }}</view>
+    <view v-if="review.reply" class="chip as-typed">{{ labelled(t('Reply from the shop'), review.reply) }}</view>
   </view>
 </template>

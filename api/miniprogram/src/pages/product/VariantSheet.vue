@@ -10,6 +10,7 @@ import { call } from '@/lib/api';
 import { checkedValues, type FieldValues } from '@/lib/fields';
 import { money } from '@/lib/format';
 import { useAction } from '@/lib/page';
+import { labelled, t, withCommas } from '@/lib/texts';
 
 const TYPING_MS = 300;
 
@@ -82,14 +83,14 @@ async function confirm() {
 </script>
 
 <template>
-  <AppSheet title="选择规格" @close="emit('close')">
+  <AppSheet :title="t('Choose options')" @close="emit('close')">
     <view class="row">
       <image class="thumb" :src="(variant.picture ?? product.pictures[0])?.medium_url" mode="aspectFill" />
       <view class="grow stack tight">
         <AppPrice :value="variant.price" :size="24" />
-        <view v-if="surcharge?.amount" class="small accent">每件另加 {{ money(surcharge) }}</view>
-        <view v-if="variant.units_left" class="small dim">仅剩 {{ variant.units_left }} 件</view>
-        <view class="small dim">已选：{{ variant.options.join('，') || product.title }}</view>
+        <view v-if="surcharge?.amount" class="small accent">{{ t('Plus {amount} each', { amount: money(surcharge) }) }}</view>
+        <view v-if="variant.units_left" class="small dim">{{ t('Only {n} left', { n: variant.units_left }) }}</view>
+        <view class="small dim">{{ labelled(t('Selected'), withCommas(variant.options) || product.title) }}</view>
       </view>
     </view>
     <view v-for="option in options" :key="option.name" class="cell">
@@ -101,19 +102,19 @@ async function confirm() {
           class="chip"
           :class="{ on: one.target.sku_id === variant.sku_id, off: !one.target.quantity_max }"
           @click="emit('choose', one.target.sku_id)">
-          {{ one.text || '默认' }}
+          {{ one.text || t('Default') }}
         </view>
       </view>
     </view>
     <OwnFields :fields="asked" :values="values" @change="values = $event" />
     <view class="cell">
-      <view class="label">购买数量</view>
-      <view class="grow small accent">{{ limit ? `每人限购 ${limit} 件` : '' }}</view>
+      <view class="label">{{ t('Quantity') }}</view>
+      <view class="grow small accent">{{ limit ? t('Limit {n} per customer', { n: limit }) : '' }}</view>
       <AppStepper :value="quantity" :max="most" @change="wanted = $event" />
     </view>
     <template #footer>
       <button class="btn main" :class="{ off: !most }" :loading="action.isBusy" @click="action.run(confirm)">
-        {{ most ? '确定' : '该规格暂时无货' }}
+        {{ most ? t('OK') : t('This option is out of stock') }}
       </button>
     </template>
   </AppSheet>

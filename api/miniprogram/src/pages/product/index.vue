@@ -10,11 +10,12 @@ import CouponOffers from '@/components/CouponOffers.vue';
 import { call } from '@/lib/api';
 import { addToCart, buyNow, lines } from '@/lib/cart';
 import { shownFields } from '@/lib/fields';
-import { dateTime, money, styledHtml } from '@/lib/format';
+import { dateTime, localNumber, money, styledHtml } from '@/lib/format';
 import { go } from '@/lib/navigation';
 import { toast, usePage } from '@/lib/page';
 import { momentsCard, useShare } from '@/lib/share';
 import { shop } from '@/lib/shop';
+import { t, withCommas, withSemicolons } from '@/lib/texts';
 import { platform } from '@/platform';
 import ReviewItem from './ReviewItem.vue';
 import VariantSheet from './VariantSheet.vue';
@@ -41,17 +42,26 @@ const fieldsOn = (owner: string) => page.data?.fields.filter(field => field.on =
 
 const facts = computed(() => {
   const { attributes = [], fields, manufacturer, safety_warnings, withdrawal_exception } = product.value ?? {};
-  const deliveries = variant.value?.deliveries?.map(
-    ({ name, delivery_days: days }) => `${name} ${days.min}–${days.max} 个工作日`,
+  const deliveries = variant.value?.deliveries?.map(({ name, delivery_days: days }) =>
+    t('{name}: {min}–{max} working days', { name, min: days.min, max: days.max }),
   );
   return [
-    { name: '配送', value: variant.value?.availability === 'BACKORDER' ? '暂时缺货，到货后发出' : deliveries?.join('；') },
-    { name: '退货', value: withdrawal_exception && `${withdrawal_exception === 'SEALED' ? '拆封后' : ''}不支持无理由退货` },
+    {
+      name: t('Shipping'),
+      value:
+        variant.value?.availability === 'BACKORDER' ? t('Out of stock, ships when it arrives') : withSemicolons(deliveries ?? []),
+    },
+    {
+      name: t('Return policy'),
+      value:
+        withdrawal_exception &&
+        (withdrawal_exception === 'SEALED' ? t('No right of withdrawal once unsealed') : t('No right of withdrawal')),
+    },
     ...attributes.map(({ label, name, value }) => ({ name: label ?? name, value })),
     ...shownFields(fieldsOn('product'), fields),
     ...shownFields(fieldsOn('variant'), variant.value?.fields),
-    { name: '生产商', value: manufacturer && `${manufacturer.name}，${manufacturer.postal_address}` },
-    { name: '注意事项', value: safety_warnings },
+    { name: t('Manufacturer'), value: manufacturer && withCommas([manufacturer.name, manufacturer.postal_address]) },
+    { name: t('Safety information'), value: safety_warnings },
   ].filter(fact => fact.value);
 });
 
@@ -76,7 +86,7 @@ async function submit(item: NewCartLine) {
     await buyNow(item);
   } else {
     await addToCart(item);
-    toast('已加入购物车');
+    toast(t('Added to cart'));
   }
   sheet.value = undefined;
 }
@@ -96,20 +106,36 @@ async function submit(item: NewCartLine) {
         </swiper-item>
       </swiper>
       <view v-if="variant?.flash_sale" class="sale row">
-        <view class="title">限时秒杀</view>
-        <view class="grow small">剩余 {{ variant.flash_sale.units_left }} 件</view>
+        <view class="title">{{ t('Flash sale') }}</view>
+        <view class="grow small">{{ t('{n} left', { n: variant.flash_sale.units_left }) }}</view>
         <view v-if="variant.flash_sale.ends_at">
-          距结束
+          {{ t('Ends in') }}
           <AppCountdown :until="variant.flash_sale.ends_at" @end="page.reload()" />
         </view>
       </view>
       <view v-if="variant?.presale" class="sale">
-        <view class="title">预售 · 定金 {{ money(variant.presale.deposit) }}，尾款 {{ money(variant.presale.balance) }}</view>
-        <view class="small">
-          {{ dateTime(variant.presale.balance_starts_at) }} 至 {{ dateTime(variant.presale.balance_ends_at) }} 付尾款
+        <view class="title">
+          {{
+            t('Presale: {deposit} now, {balance} later', {
+              deposit: money(variant.presale.deposit),
+              balance: money(variant.presale.balance),
+            })
+          }}
         </view>
         <view class="small">
-          {{ variant.presale.missed === 'REFUND' ? '逾期未付尾款，定金退回' : '取消订单或逾期未付尾款，定金不退' }}
+          {{
+            t('Pay the balance from {from} to {until}', {
+              from: dateTime(variant.presale.balance_starts_at),
+              until: dateTime(variant.presale.balance_ends_at),
+            })
+          }}
+        </view>
+        <view class="small">
+          {{
+            variant.presale.missed === 'REFUND'
+              ? t('If you do not pay the balance in time, the deposit is refunded.')
+              : t('If you cancel or do not pay the balance in time, you lose the deposit.')
+          }}
         </view>
       </view>
 
@@ -117,7 +143,7 @@ async function submit(item: NewCartLine) {
         <view v-if="variant" class="row">
           <AppPrice :value="variant.price" :size="26" />
           <text v-if="variant.regular_price" class="small dim struck">{{ money(variant.regular_price) }}</text>
-          <text v-if="variant.is_before_tax" class="small dim">不含税</text>
+          <text v-if="variant.is_before_tax" class="small dim">{{ t('plus tax') }}</text>
         </view>
         <view v-if="promotions.length" class="row tight wrap">
           <text v-for="name in promotions" :key="name" class="tag">{{ name }}</text>
@@ -127,7 +153,7 @@ async function submit(item: NewCartLine) {
           <button class="bare" open-type="share">
             <view class="tool dim">
               <view class="icon i-share-2" />
-              分享
+              {{ t('Share') }}
             </view>
           </button>
         </view>
@@ -135,15 +161,15 @@ async function submit(item: NewCartLine) {
 
       <view class="card cells">
         <view v-if="page.data.coupons.length" class="cell" @click="sheet = 'COUPONS'">
-          <view class="label dim">领券</view>
+          <view class="label dim">{{ t('Offers') }}</view>
           <view class="grow">
             <text class="tag">{{ page.data.coupons[0].name }}</text>
           </view>
           <view class="icon dim i-chevron-right" />
         </view>
         <view v-if="variant?.options.length" class="cell" @click="sheet = 'ADD'">
-          <view class="label dim">已选</view>
-          <view class="grow">{{ variant.options.join('，') }}</view>
+          <view class="label dim">{{ t('Selected') }}</view>
+          <view class="grow">{{ withCommas(variant.options) }}</view>
           <view class="icon dim i-chevron-right" />
         </view>
         <view v-for="(fact, at) in facts" :key="at" class="cell top">
@@ -153,49 +179,51 @@ async function submit(item: NewCartLine) {
       </view>
       <view v-if="product.rating" class="card stack">
         <view class="row" @click="go('/pages/product/reviews', { id: product.id })">
-          <view class="title grow">评价（{{ product.rating.count }}）</view>
-          <view class="accent">{{ product.rating.average.toFixed(1) }} 分</view>
+          <view class="title grow">{{ t('Reviews ({n})', { n: product.rating.count }) }}</view>
+          <view class="accent">{{ t('{rating} out of 5', { rating: localNumber(product.rating.average.toFixed(1)) }) }}</view>
           <view class="icon dim i-chevron-right" />
         </view>
         <ReviewItem v-if="page.data.review" :review="page.data.review" />
       </view>
       <view v-if="product.description_html" class="card">
-        <view class="title">商品介绍</view>
+        <view class="title">{{ t('Description') }}</view>
         <rich-text :nodes="styledHtml(product.description_html)" />
       </view>
 
       <view class="bar">
         <view class="tool" @click="go('/pages/home/index')">
           <view class="icon i-store" />
-          店铺
+          {{ t('Shop') }}
         </view>
         <button v-if="platform?.name === 'wechat'" class="bare" open-type="contact">
           <view class="tool">
             <view class="icon i-headset" />
-            客服
+            {{ t('Help') }}
           </view>
         </button>
         <view v-else-if="shop?.contact?.phone" class="tool" @click="phone">
           <view class="icon i-headset" />
-          客服
+          {{ t('Help') }}
         </view>
-        <view class="tool" aria-label="查看购物车" @click="go('/pages/cart/index')">
+        <view class="tool" :aria-label="t('View cart')" @click="go('/pages/cart/index')">
           <view class="icon i-shopping-cart" />
-          购物车
+          {{ t('Cart') }}
           <view v-if="lines.length" class="badge">{{ lines.length }}</view>
         </view>
         <button v-if="!isOrderable" class="btn grow off">
-          {{ product.availability === 'SOLD_OUT' ? '已售罄' : '暂不销售' }}
+          {{ product.availability === 'SOLD_OUT' ? t('Sold out') : t('Not for sale') }}
         </button>
         <template v-else>
-          <button v-if="!variant?.presale" class="btn soft grow" @click="sheet = 'ADD'">加入购物车</button>
-          <button class="btn main grow" @click="sheet = 'BUY'">{{ variant?.presale ? '支付定金' : '立即购买' }}</button>
+          <button v-if="!variant?.presale" class="btn soft grow" @click="sheet = 'ADD'">{{ t('Add to cart') }}</button>
+          <button class="btn main grow" @click="sheet = 'BUY'">{{ variant?.presale ? t('Pay deposit') : t('Buy now') }}</button>
         </template>
       </view>
 
-      <AppSheet v-if="sheet === 'COUPONS'" title="领取优惠券" @close="sheet = undefined">
+      <AppSheet v-if="sheet === 'COUPONS'" :title="t('Claim coupons')" @close="sheet = undefined">
         <CouponOffers :coupons="page.data.coupons" @change="page.reload()" />
-        <view v-if="!page.data.coupons.length" class="card dim centre">已全部领取，结算时自动使用</view>
+        <view v-if="!page.data.coupons.length" class="card dim centre">
+          {{ t('All claimed. They are applied at checkout.') }}
+        </view>
       </AppSheet>
       <VariantSheet
         v-else-if="sheet && variant"
@@ -230,7 +258,12 @@ async function submit(item: NewCartLine) {
   font-size: 17px;
 }
 .bar .btn {
-  padding: 0;
+  display: flex;
+  align-items: center;
+  justify-content: center;
+  min-height: 42px;
+  padding: 0 4px;
   font-size: 14px;
+  line-height: 1.15;
 }
 </style>

@@ -10,6 +10,7 @@ import { call } from '@/lib/api';
 import { useList } from '@/lib/page';
 import { useShare } from '@/lib/share';
 import { stored } from '@/lib/stored';
+import { t } from '@/lib/texts';
 
 type Choice = NonNullable<Routes['GET /storefront/products']['input']['query']>;
 
@@ -64,40 +65,40 @@ function toggle(filter: string) {
 <template>
   <AppScreen>
     <view class="head row">
-      <view class="search row grow" aria-label="关键词">
+      <view class="search row grow" :aria-label="t('Search words')">
         <view class="icon dim i-search" />
         <input
           v-model="typed"
           class="input"
-          placeholder="搜索商品"
+          :placeholder="t('Search products')"
           confirm-type="search"
           :maxlength="50"
           :focus="isSearching"
           @confirm="search(typed)" />
       </view>
-      <view class="accent" @click="search(typed)">搜索</view>
+      <view class="accent" @click="search(typed)">{{ t('Search') }}</view>
     </view>
     <view v-if="isSearching && history.length" class="head row wrap">
       <view v-for="words in history" :key="words" class="chip" @click="search(words)">{{ words }}</view>
-      <view class="small dim" @click="history = []">清空历史</view>
+      <view class="small dim" @click="history = []">{{ t('Clear history') }}</view>
     </view>
     <view class="tabs">
-      <view class="tab" :class="{ on: !choice.sort }" @click="choose({ sort: undefined })">综合</view>
+      <view class="tab" :class="{ on: !choice.sort }" @click="choose({ sort: undefined })">{{ t('Best match') }}</view>
       <view class="tab" :class="{ on: choice.sort }" @click="choose({ sort: choice.sort === 'price' ? '-price' : 'price' })">
-        价格{{ choice.sort === 'price' ? ' ↑' : choice.sort ? ' ↓' : '' }}
+        {{ t('Price') }}{{ choice.sort === 'price' ? ' ↑' : choice.sort ? ' ↓' : '' }}
       </view>
       <view class="tab" :class="{ on: choice.available }" @click="choose({ available: choice.available ? undefined : '1' })">
-        仅看有货
+        {{ t('In stock') }}
       </view>
       <view v-if="properties.length || choice.filter" class="tab" :class="{ on: choice.filter }" @click="isFiltering = true">
-        筛选
+        {{ t('Filters') }}
       </view>
     </view>
-    <view v-if="!isExact && list.data?.length" class="notice">没有完全匹配的商品，为你找到了相近的</view>
+    <view v-if="!isExact && list.data?.length" class="notice">{{ t('No exact match. Here are similar products.') }}</view>
     <ProductTiles :tiles="list.data ?? []" />
-    <ListEnd :list="list" empty="没有找到相关商品" />
+    <ListEnd :list="list" :empty="t('No matching products')" />
 
-    <AppSheet v-if="isFiltering" title="筛选" @close="isFiltering = false">
+    <AppSheet v-if="isFiltering" :title="t('Filters')" @close="isFiltering = false">
       <view v-for="property in properties" :key="property.name" class="cell">
         <view class="label">{{ property.label ?? property.name }}</view>
         <view class="grow row wrap">
@@ -113,8 +114,8 @@ function toggle(filter: string) {
       </view>
       <template #footer>
         <view class="row">
-          <button class="btn soft grow" @click="choose({ filter: undefined })">重置</button>
-          <button class="btn main grow" @click="isFiltering = false">完成</button>
+          <button class="btn soft grow" @click="choose({ filter: undefined })">{{ t('Reset') }}</button>
+          <button class="btn main grow" @click="isFiltering = false">{{ t('Done') }}</button>
         </view>
       </template>
     </AppSheet>
