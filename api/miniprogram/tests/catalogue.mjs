@@ -73,7 +73,7 @@ await api('PUT', '/config/look', {
     {
       kind: 'PICTURE',
       picture: await picture('garden'),
-      heading: { default: '一杯山里的春天' },
+      heading: { default: '一杯山里的春天', de: 'Frühling aus den Bergen' },
       text: { default: '自家茶园，当季现采' },
       button: { label: { default: '去尝鲜' }, link: green[0] },
     },

@@ -52,10 +52,10 @@ function installHost(platform) {
  * Returns a new user's phone. An error of a script, a missing picture, or a request to another host, fails the test.
  * @param {import('node:test').TestContext} test
  */
-export async function newPhone(test, platform = 'wechat') {
+export async function newPhone(test, platform = 'wechat', locale = 'zh-CN') {
   const { AGORA_SHOTS: shots } = process.env;
   const screen = { viewport: { width: 375, height: 760 }, isMobile: true, hasTouch: true };
-  const page = await browser.newPage({ ...screen, locale: 'zh-CN', timezoneId: 'Asia/Shanghai' });
+  const page = await browser.newPage({ ...screen, locale, timezoneId: 'Asia/Shanghai' });
   page.setDefaultTimeout(Number(process.env.AGORA_PATIENCE_MS ?? 60_000));
   const host = hostOf(platform, `o${unique()}`);
   await page.exposeFunction('callHost', (name, options) => host[name](options));
