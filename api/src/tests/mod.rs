@@ -44,6 +44,7 @@ mod keys;
 mod kinds;
 mod lanes;
 mod languages;
+mod late_errors;
 mod limits;
 mod links;
 mod listed_prices;

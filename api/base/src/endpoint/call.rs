@@ -4,7 +4,10 @@
 
 use std::{
     net::IpAddr,
-    sync::{Arc, OnceLock},
+    sync::{
+        Arc, OnceLock,
+        atomic::{AtomicBool, Ordering},
+    },
     time::Duration,
 };
 
@@ -87,6 +90,8 @@ pub struct Call {
     pub(super) body: Mutex<Body>,
     /// The body, if it was received before the handler asks for it.
     pub(super) received: Option<Bytes>,
+    /// Whether a write under the request's idempotency key was accepted.
+    pub(super) has_written: Arc<AtomicBool>,
     /// Is written in one transaction with the handler's command that has the idempotency key.
     pub(crate) annotation: Option<Box<AnnotationChange>>,
     /// One for each order of a batch. Empty if none of them has an external id or metadata.
@@ -280,6 +285,7 @@ impl Call {
             report_scope: self.report_scope.clone(),
             body: Mutex::default(),
             received: None,
+            has_written: Arc::clone(&self.has_written),
             annotation: None,
             batch_annotations: Vec::new(),
             ..*self
@@ -395,7 +401,7 @@ impl Call {
     /// # Errors
     /// The same as [`Self::write`].
     pub async fn write_unboxed(&self, command: Command) -> ApiResult<Written> {
-        self.submit(self.key(&command)?, self.annotated(command)).await
+        self.submit(self.key(&command)?, true, self.annotated(command)).await
     }
 
     /// Returns the request's idempotency key, with the fingerprint of `command`.
@@ -473,7 +479,7 @@ impl Call {
     /// The same as [`Self::write`].
     pub fn write_once(&self, command: Command) -> BoxFuture<'_, ApiResult<Written>> {
         let key = KeyRef { hash: self.api.new_trace(), fingerprint: fingerprint(&command) };
-        Box::pin(self.submit(key, command))
+        Box::pin(self.submit(key, false, command))
     }
 
     /// Submits a command under a key whose fingerprint may be that of another command.
@@ -481,7 +487,8 @@ impl Call {
     /// # Errors
     /// The same as [`Self::write`].
     pub fn write_under(&self, key: KeyRef, command: Command) -> BoxFuture<'_, ApiResult<Written>> {
-        Box::pin(self.submit(key, self.annotated(command)))
+        let is_own_key = self.key_hash().is_ok_and(|own| own == key.hash);
+        Box::pin(self.submit(key, is_own_key, self.annotated(command)))
     }
 
     fn annotated(&self, command: Command) -> Command {
@@ -491,7 +498,7 @@ impl Call {
         }
     }
 
-    async fn submit(&self, key: KeyRef, command: Command) -> ApiResult<Written> {
+    async fn submit(&self, key: KeyRef, is_own_key: bool, command: Command) -> ApiResult<Written> {
         let request = WriteRequest { key, trace: self.trace, command, requester: self.requester };
         // Until the upgrade is finished, the leader does not receive the credential.
         if self.requester.credential != Credential::Permanent && self.require_level(AUDIT_LEVEL).is_err() {
@@ -517,7 +524,10 @@ impl Call {
             Answer::Refused(rejection) => {
                 Err(Problem::rejected(rejection, written.index, written.trace, written.replayed))
             }
-            _ => Ok(written),
+            _ => {
+                self.has_written.fetch_or(is_own_key, Ordering::Relaxed);
+                Ok(written)
+            }
         }
     }
 

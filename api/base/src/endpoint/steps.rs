@@ -4,7 +4,12 @@
 //! result loses the coupon codes that the client may not read, and is converted to an HTTP response.
 //! Middleware would spread the same steps over more places.
 
-use std::{collections::BTreeMap, pin::pin, sync::Arc, time::Duration};
+use std::{
+    collections::BTreeMap,
+    pin::pin,
+    sync::{Arc, atomic::Ordering},
+    time::Duration,
+};
 
 use agora_actors::{Consistency, network_of};
 use agora_domain::people::{Credential, Requester};
@@ -36,7 +41,7 @@ use crate::{
     http_metrics::RouteMetrics,
     request::{headers, language::request_language},
     response::{
-        problem::{ApiResult, Code, Details, FieldError, Problem},
+        problem::{ApiResult, Code, Details, FieldError, Problem, WasApplied},
         reply::{Marks, Reply, refuse, respond},
         text::Trace,
         warnings,
@@ -278,10 +283,11 @@ async fn run(
         params,
         body: Mutex::new(body),
         received: None,
+        has_written: Arc::default(),
         annotation: None,
         batch_annotations: Vec::new(),
     };
-    let (deadline, requester) = (call.deadline, call.requester);
+    let (deadline, requester, has_written) = (call.deadline, call.requester, Arc::clone(&call.has_written));
     let mut result = if endpoint.is_keyed && !is_dry_run && api.config.keyring.is_changing(|| api.shop.wall_ms()) {
         Box::pin(super::key_change::handle(call)).await
     } else if caller.credential == Credential::Permanent || endpoint.is_keyed && !is_dry_run {
@@ -289,6 +295,13 @@ async fn run(
     } else {
         Box::pin(handle_revocable(api, endpoint, call)).await
     };
+    // A handler can fail after its write, such as when it reads its response on a node that is catching up.
+    if let Err(problem) = &mut result
+        && problem.code.status().is_server_error()
+        && has_written.load(Ordering::Relaxed)
+    {
+        problem.applied = WasApplied::Unknown;
+    }
     // The endpoints of the cluster have no codes, and must work while the rows cannot be read.
     if caller.may_be_staff && endpoint.access != Access::Admin {
         result = Box::pin(mask_result(api, caller, requester, result)).await;

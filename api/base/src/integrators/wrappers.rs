@@ -179,11 +179,8 @@ async fn patch(mut call: Call, next: Handler, resource: &'static AnnotatedResour
     call.annotation = change.map(Box::new);
     let reply = next(call).await?;
     let Some((object, index)) = object.zip(reply.log_index()) else { return Ok(reply) };
-    let rows = identity::read(&api, Consistency::Local, Some(index)).await;
-    // The change was applied, so an error must not claim otherwise.
-    let annotation = rows
-        .and_then(|rows| Ok(rows.annotation_as_of(kind, object, index)?))
-        .map_err(|problem| Box::new(Problem { applied: WasApplied::Unknown, ..*problem }))?;
+    let annotation =
+        identity::read(&api, Consistency::Local, Some(index)).await?.annotation_as_of(kind, object, index)?;
     let Some(annotation) = annotation else { return Ok(reply) };
     with_fields(reply, &annotation).await
 }
