@@ -82,6 +82,7 @@ mkdir "$work/api"
 cp -r "$here" "$here/../src" "$here/../base" "$here/../subjects" "$here/../files" "$here/../storefront" "$here/../reference" "$here/../record" \
     "$here/../texts" "$here/../language" "$here/../papers" "$here/../docs" "$here/../sdk" "$here/../examples" "$work/api/"
 ln -s "$here/../../actors" "$here/../../node" "$work/"
+ln -s "$here/../miniprogram" "$work/api/"
 cd "$work/api/console"
 npm ci --silent --no-audit --no-fund --ignore-scripts
 npm run --silent check
