@@ -145,14 +145,17 @@ fn check_refused(cluster: &Cluster, node: u64, options: &[&str], reason: &str) {
 /// Starts the old nodes, and offers them an order until each has exited.
 async fn check_fenced(cluster: &Cluster, order: &Call) {
     let (client, deadline) = (cluster.client(), Instant::now() + SETTLE_TIMEOUT);
+    // Other threads can still log after the closing message, so it need not be the last line.
+    let messages = |node| cluster.log(node).matches(&format!("agora: node {node} is fenced")).count();
+    let earlier = [1, 2, 3].map(|node| (node, messages(node)));
     (1..=3).for_each(|node| cluster.start_node(node));
-    for node in 1..=3 {
+    for (node, count) in earlier {
         while cluster.left(node).is_none() {
             assert_ne!(client.send(node, order).await.verdict(), Verdict::Applied, "an old node sells");
             assert!(Instant::now() < deadline, "{}", cluster.log_tail(node));
             sleep(Duration::from_millis(10)).await;
         }
-        assert!(cluster.log(node).lines().last().unwrap().contains("is fenced"), "{}", cluster.log_tail(node));
+        assert!(messages(node) > count, "{}", cluster.log_tail(node));
     }
 }
 
