@@ -73,10 +73,13 @@ fn supplied_ms(order: &Order) -> Option<i64> {
 /// order charges amounts that the buyer never owes.
 fn continues(then: &Order, present: &Order) -> bool {
     let [step, next, ..] = &present.steps[then.steps.len() - 1..] else { return false };
+    if step.index != next.index {
+        return false;
+    }
+
     let mut parts = present.parts_with_steps().filter(|(own, _)| own.index == step.index).map(|(_, part)| part);
-    step.index == next.index
-        && (parts.any(|part| matches!(part, Part::Unsold(..) | Part::RefundUndone(_)))
-            || then.tax_corrected_version() == Some(then.version()))
+    let settles_dispute = parts.any(|part| matches!(part, Part::Unsold(..) | Part::RefundUndone(_)));
+    settles_dispute || then.tax_corrected_version() == Some(then.version())
 }
 
 impl Order {
