@@ -98,7 +98,8 @@ async fn buyers_of_a_closed_shop_reach_their_orders_and_the_legal_pages() {
     assert!(bench.write(with(payment, &token)).await.status < 300);
     bench.write(with(post("/api/v2/orders", order(&account, &[(&sku, 1)])), &token)).await.problem(403, "FORBIDDEN");
     let restock = post("/api/v2/agents/agt_01m7vzb9ad0000000100000005/restocks/quote", json!({}));
-    assert!(bench.send(with(restock, &token)).await.problem(403, "FORBIDDEN").to_string().contains("not open"));
+    let refusal = bench.send(with(restock, &token)).await.problem(403, "FORBIDDEN");
+    assert_eq!(refusal["details"]["reason"], "SHOP_CLOSED");
 }
 
 #[tokio::test(flavor = "multi_thread")]

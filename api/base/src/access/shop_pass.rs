@@ -5,11 +5,12 @@
 
 use agora_domain::shop::OpeningSettings;
 use http::{HeaderMap, header::COOKIE};
+use serde_json::json;
 
 use crate::{
     endpoint::{Call, Endpoint},
     request::seal::{open, seal},
-    response::problem::{ApiResult, Code, Problem},
+    response::problem::{ApiResult, Code, Details, Problem},
     state::ApiState,
 };
 
@@ -61,7 +62,9 @@ impl Call {
         if !self.caller.is_buyer() || may_enter(&self.api, &self.api.shop.rules()?.opening, &self.headers) {
             return Ok(());
         }
-        Err(Problem::new(Code::Forbidden, "this shop is not open: try again later, or enter its password on its page"))
+
+        let detail = "this shop is not open: try again later, or enter its password on its page";
+        Err(Problem::new(Code::Forbidden, detail).with(Details::Coded(json!({"reason": "SHOP_CLOSED"}))))
     }
 }
 
