@@ -22,7 +22,7 @@ use serde_json::{Value, json};
 use crate::{
     access::auth::Caller,
     response::{
-        problem::{ApiResult, Details, Problem, WasApplied},
+        problem::{ApiResult, Details, Problem},
         reply::Reply,
     },
     state::ApiState,
@@ -230,14 +230,13 @@ pub(crate) async fn mask_result(
     result: ApiResult<Reply>,
 ) -> ApiResult<Reply> {
     // The handler may have written something.
-    let unknown = |problem: Box<Problem>| Box::new(Problem { applied: WasApplied::Unknown, ..*problem });
     match (CodeMasks::new(api, caller, requester), result) {
         (Ok(None), result) => result,
-        (Ok(Some(masks)), Ok(reply)) => masks.mask_reply(reply).await.map_err(unknown),
+        (Ok(Some(masks)), Ok(reply)) => masks.mask_reply(reply).await.map_err(Problem::after_write),
         (Ok(Some(masks)), Err(mut problem)) => {
-            masks.mask_problem(&mut problem).map_err(unknown)?;
+            masks.mask_problem(&mut problem).map_err(Problem::after_write)?;
             Err(problem)
         }
-        (Err(problem), _) => Err(unknown(problem)),
+        (Err(problem), _) => Err(problem.after_write()),
     }
 }

@@ -287,7 +287,10 @@ async fn run(
         annotation: None,
         batch_annotations: Vec::new(),
     };
-    let (deadline, requester, has_written) = (call.deadline, call.requester, Arc::clone(&call.has_written));
+    let deadline = call.deadline;
+    let requester = call.requester;
+    let has_written = Arc::clone(&call.has_written);
+
     let mut result = if endpoint.is_keyed && !is_dry_run && api.config.keyring.is_changing(|| api.shop.wall_ms()) {
         Box::pin(super::key_change::handle(call)).await
     } else if caller.credential == Credential::Permanent || endpoint.is_keyed && !is_dry_run {

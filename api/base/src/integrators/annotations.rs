@@ -26,7 +26,7 @@ use crate::{
         inputs::Omittable,
     },
     response::{
-        problem::{ApiResult, Code, FieldError, Problem, Success, WasApplied},
+        problem::{ApiResult, Code, FieldError, Problem, Success},
         reply::Reply,
     },
 };
@@ -76,10 +76,7 @@ async fn change(mut call: Call, resource: &'static AnnotatedResource) -> ApiResu
     drop(before);
     let written = call.write(command(object, change)).await?;
     let rows = identity::read(&call.api, Consistency::Local, Some(written.index)).await;
-    // The change was applied, so an error must not claim otherwise.
-    let annotation = rows
-        .and_then(|rows| find(&rows, kind, object))
-        .map_err(|problem| Box::new(Problem { applied: WasApplied::Unknown, ..*problem }))?;
+    let annotation = rows.and_then(|rows| find(&rows, kind, object)).map_err(Problem::after_write)?;
     Ok(Reply::json(Success::Ok, &annotation).written(written.index, written.replayed))
 }
 

@@ -24,7 +24,7 @@ use crate::{
     request::{as_of, body::fields_if_any, check::Check, cursor::Cursor, headers::Reading},
     response::{
         page::{CountView, CountedPageView, PageView, is_counted},
-        problem::{ApiResult, Code, FieldError, Problem, Success, WasApplied},
+        problem::{ApiResult, Code, FieldError, Problem, Success},
         reply::Reply,
     },
     state::ApiState,
@@ -163,10 +163,7 @@ async fn plain_patch(
     // Headers such as `If-None-Match` and `Consistency` do not apply to a write.
     reading.headers.clear();
     let written = next(call).await?;
-    // The change was applied, so an error must not claim otherwise.
-    let mut shown = read(reading, one, resource)
-        .await
-        .map_err(|problem| Box::new(Problem { applied: WasApplied::Unknown, ..*problem }))?;
+    let mut shown = read(reading, one, resource).await.map_err(Problem::after_write)?;
     Ok(written.with_body(shown.take_body().await?))
 }
 

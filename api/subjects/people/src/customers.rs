@@ -23,7 +23,7 @@ use agora_api_base::{
     response::{
         money::MoneyView,
         page::{CountedPageView, PageView, is_counted},
-        problem::{ApiResult, Problem, Success, WasApplied},
+        problem::{ApiResult, Problem, Success},
         reply::Reply,
         schema::{about, one_of},
         text::Text,
@@ -430,8 +430,7 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
 pub async fn show_changed(call: &Call, id: AccountId, written: &Written) -> ApiResult<Reply> {
     let shown =
         async { describe(call, &identity::read(&call.api, Consistency::Local, Some(written.index)).await?, id).await };
-    // The change was applied, so an error must not claim otherwise.
-    let (body, _) = shown.await.map_err(|problem| Box::new(Problem { applied: WasApplied::Unknown, ..*problem }))?;
+    let (body, _) = shown.await.map_err(Problem::after_write)?;
     Ok(Reply::json(Success::Ok, &body).written(written.index, written.replayed))
 }
 

@@ -10,7 +10,7 @@ use agora_api_base::{
         inputs::{GivenPassword, List},
     },
     response::{
-        problem::{ApiResult, Code, Details, Problem, Success, WasApplied},
+        problem::{ApiResult, Code, Details, Problem, Success},
         reply::Reply,
     },
     shared::{buyers::check_buyer_email, postal_address::AddressBody},
@@ -121,8 +121,7 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
     let id = AccountId(written_document(&written)?.id);
     let shown =
         async { describe(&call, &identity::read(&call.api, Consistency::Local, Some(written.index)).await?, id).await };
-    // The customer was created, so an error must not claim otherwise.
-    let (body, _) = shown.await.map_err(|problem| Box::new(Problem { applied: WasApplied::Unknown, ..*problem }))?;
+    let (body, _) = shown.await.map_err(Problem::after_write)?;
     let reply = Reply::json(Success::Created, &body).at(format!("/api/v2/customers/{id}"));
     Ok(reply.written(written.index, written.replayed))
 }

@@ -22,7 +22,7 @@ use agora_api_base::{
         inputs::{GivenEmail, GivenId, GivenPassword, Label, Omittable},
     },
     response::{
-        problem::{ApiResult, Code, Problem, Success, WasApplied},
+        problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
         text::Text,
     },
@@ -224,9 +224,8 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
     let written = call.write(Command::Document(request)).await?;
     let Answer::Document(document) = &written.answer else { return Err(odd_answer(&written)) };
     if let Some(mails) = mails {
-        // The member exists, so an error must not claim otherwise. A retry sends the invitation.
-        let invited = invite(&call, &mails, document.id, &staff).await;
-        invited.map_err(|problem| Box::new(Problem { applied: WasApplied::Unknown, ..*problem }))?;
+        // After an error, a retry sends the invitation.
+        invite(&call, &mails, document.id, &staff).await.map_err(Problem::after_write)?;
     }
     let location = format!("{PATH}/{}", DocumentId::<Staff>::from(document.id));
     let view = WithPasswordView { staff: DocumentView::new(document, written.index)?, password: generated };

@@ -156,6 +156,12 @@ impl Problem {
         self
     }
 
+    /// Marks an error that follows a write, so that it does not claim that nothing was applied.
+    pub fn after_write(mut self: Box<Self>) -> Box<Self> {
+        self.applied = WasApplied::Unknown;
+        self
+    }
+
     /// 400 with one error.
     pub fn invalid(error: FieldError) -> Box<Self> {
         Self::invalid_all(vec![error])

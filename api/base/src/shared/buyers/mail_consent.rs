@@ -18,7 +18,7 @@ use crate::{
     documents::json_text,
     endpoint::Call,
     kinds::NewsletterSettings,
-    response::problem::{ApiResult, Code, Problem, WasApplied},
+    response::problem::{ApiResult, Code, Problem},
     state::ApiState,
 };
 
@@ -171,7 +171,7 @@ pub async fn follow_choice(call: &Call, account: AccountId, written: &Written) -
         }
         ApiResult::Ok(false)
     };
-    follow.await.map_err(|problem| Box::new(Problem { applied: WasApplied::Unknown, ..*problem }))
+    follow.await.map_err(Problem::after_write)
 }
 
 pub fn offers_newsletter(api: &ApiState, view: &ReadView) -> ApiResult<bool> {

@@ -8,7 +8,7 @@ use agora_api_base::{
     kinds::{KeyStage, SecretCipher},
     request::body::{Nothing, parse, parse_or_empty},
     response::{
-        problem::{ApiResult, Code, Problem, WasApplied},
+        problem::{ApiResult, Code, Problem},
         reply::Reply,
     },
 };
@@ -160,7 +160,7 @@ async fn step(mut call: Call, decide: &(dyn Fn(&mut KeyChange) -> ApiResult<()> 
 }
 
 async fn show_written(call: Call) -> ApiResult<Reply> {
-    show(call).await.map_err(|problem| Box::new(Problem { applied: WasApplied::Unknown, ..*problem }))
+    show(call).await.map_err(Problem::after_write)
 }
 
 async fn reload(mut call: Call) -> ApiResult<Reply> {
