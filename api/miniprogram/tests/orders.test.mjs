@@ -158,7 +158,7 @@ test('a pasted address fills the form', async t => {
     await tap('识别');
     await page.locator('.cell', { hasText: area }).waitFor();
     const values = async () => Promise.all((await page.locator('input').all()).map(input => input.inputValue()));
-    await until(async () => (await values()).join() === `李雷,13800138000,${street},`);
+    await until(async () => (await values()).join() === `李雷,13800138000,${street},,`);
   }
   await look('address-pasted');
 

@@ -106,6 +106,10 @@ async function remove() {
         <view class="label">{{ t('Street address') }}</view>
         <input v-model="form.line1" class="input" :maxlength="100" :placeholder="t('Street, building, number')" />
       </view>
+      <view class="cell" :aria-label="t('Postal code')">
+        <view class="label">{{ t('Postal code') }}</view>
+        <input v-model="form.postal_code" class="input" :maxlength="16" :placeholder="t('Optional')" />
+      </view>
       <view class="cell">
         <view class="label">{{ t('Company') }}</view>
         <input v-model="form.company" class="input" :maxlength="100" :placeholder="t('Optional')" />

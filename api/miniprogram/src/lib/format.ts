@@ -61,11 +61,15 @@ export const provinceName = (region?: string | null): string =>
 
 export const regionOf = (province: string): string => `CN-${PROVINCES.find(row => row[2] === province)?.[0]}`;
 
-/** A municipality is both province and city, and is named once. */
-export const addressText = ({ region, city, district, line1, line2, company }: Partial<Address>): string =>
-  Array.from(new Set([provinceName(region), city, district, line1, line2, company]))
-    .filter(Boolean)
-    .join(' ');
+/** A municipality is both province and city, and is named once. Addresses abroad come from the storefront. */
+export function addressText(address: Partial<Address>): string {
+  const { country, region, city, district, line1, line2, company, postal_code } = address;
+  if (country && country !== 'CN')
+    return [company, line1, line2, district, postal_code, city, region ?? country].filter(Boolean).join(', ');
+
+  const parts = new Set([provinceName(region), city, district, line1, line2, company, postal_code]);
+  return Array.from(parts).filter(Boolean).join(' ');
+}
 
 /** The address of the `picture` of a line. */
 export const pictureUrl = (hash?: string | null): string => (hash ? `${BUILD.url}/media/${hash}/480` : '');

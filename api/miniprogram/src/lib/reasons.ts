@@ -79,6 +79,9 @@ const inputTexts = (): Record<string, string> => ({
   phone: t('Please check the mobile number.'),
   email: t('Please check the e-mail address.'),
   line1: t('Please check the street address.'),
+  country: t('We cannot deliver to this address.'),
+  region: t('We cannot deliver to this address.'),
+  postal_code: t('Please check the postal code.'),
   tax_no: t('Please check the taxpayer number.'),
   bank_account: t('Please check the bank account number.'),
 });
@@ -106,9 +109,7 @@ export function explain(error: unknown): string {
   if (!(error instanceof ApiError)) return error instanceof Error ? error.message : t('That did not work. Please try again.');
   if (error.isUnknown) return t('The connection is unstable. Try again: nothing will be done twice.');
 
-  const { code, detail, details, message, errors } = error.problem;
-  if (detail?.startsWith('this shop is not open')) return t('The shop is not open at the moment.');
-
+  const { code, details, message, errors } = error.problem;
   const inputText = inputTexts()[errors?.[0]?.pointer.split('/').pop() ?? ''];
   if (inputText) return inputText;
   if ((details as Reason)?.provider === 'gift_card') return cardReason(reasonOf(error));
