@@ -226,6 +226,12 @@ pub enum Command {
     },
 }
 
+impl From<DocumentRequest> for Command {
+    fn from(request: DocumentRequest) -> Self {
+        Self::Document(request)
+    }
+}
+
 impl Command {
     /// Adds the extras of its purchases, if any has some. Billing data and annotations are added afterwards.
     #[must_use]

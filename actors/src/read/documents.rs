@@ -11,7 +11,7 @@ use agora_domain::{
     buyers::{Customer, Registration},
     catalogue::{Category, Handling, PRODUCT_OLD_SKUS, PRODUCT_OLD_SLUGS, PRODUCT_SKUS, Product},
     document::{
-        DocumentBody, DocumentId, DocumentKind, DocumentList, ListKey,
+        DocumentBody, DocumentId, DocumentKind, DocumentList, ListKey, Stored,
         state::{UnreadableBody, parse_body},
     },
     id::PrefixedId,
@@ -53,6 +53,16 @@ impl ReadView {
             Ok(content) => Ok(Some(content)),
             Err(error) => Err(corrupt(error)),
         }
+    }
+
+    /// Returns a document that is read in order to change it.
+    pub fn stored<T: DocumentBody>(&self, id: Uid) -> Result<Option<Stored<T>>> {
+        self.document_of_kind(T::KIND.number, id)?.as_ref().map(Stored::of).transpose().map_err(corrupt)
+    }
+
+    /// Returns a document like [`Self::stored`], or `initial` if it was never written.
+    pub fn stored_or<T: DocumentBody>(&self, id: Uid, initial: impl FnOnce() -> T) -> Result<Stored<T>> {
+        Ok(self.stored(id)?.unwrap_or_else(|| Stored::unwritten(id, initial())))
     }
 
     fn body_of(&self, kind: u16, id: Uid) -> Result<Option<Arc<str>>> {

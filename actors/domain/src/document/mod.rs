@@ -25,6 +25,7 @@ mod personal_data;
 mod refusal;
 mod request;
 pub mod state;
+mod stored;
 
 pub use self::{
     body::{
@@ -41,4 +42,5 @@ pub use self::{
     refusal::{CodedRefusal, RefusalCode},
     request::{DocumentOperation, DocumentRequest},
     state::{Document, TREE_LEVELS_MAX},
+    stored::Stored,
 };

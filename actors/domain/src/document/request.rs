@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::body::{DocumentBody, to_json};
 use crate::id::Uid;
 
 /// A write request for a document of any kind. The content is JSON, so that requests can be
@@ -15,6 +16,47 @@ pub struct DocumentRequest {
     /// The version that the client has read; `None` if any version may be changed.
     pub if_version: Option<u64>,
     pub operation: DocumentOperation,
+}
+
+/// These take the kind from the type of the content, so that the two cannot differ.
+impl DocumentRequest {
+    pub fn create<T: DocumentBody>(content: &T) -> Self {
+        Self::of_kind(T::KIND.number, None, DocumentOperation::Create(json(content)))
+    }
+
+    /// See [`DocumentOperation::Put`].
+    pub fn put<T: DocumentBody>(id: Uid, content: &T) -> Self {
+        Self::of_kind(T::KIND.number, Some(id), DocumentOperation::Put(json(content)))
+    }
+
+    pub fn perform<T: DocumentBody>(id: Uid, action: &T::Action) -> Self {
+        Self::of_kind(T::KIND.number, Some(id), DocumentOperation::Perform(json(action)))
+    }
+
+    /// `fields` is a JSON Merge Patch.
+    pub fn patch<T: DocumentBody>(id: Uid, fields: &impl Serialize) -> Self {
+        Self::of_kind(T::KIND.number, Some(id), DocumentOperation::Patch(json(fields)))
+    }
+
+    pub fn remove<T: DocumentBody>(id: Uid) -> Self {
+        Self::of_kind(T::KIND.number, Some(id), DocumentOperation::Remove)
+    }
+
+    /// For code that handles documents of all kinds alike.
+    pub fn of_kind(kind: u16, id: Option<Uid>, operation: DocumentOperation) -> Self {
+        Self { kind, id, if_version: None, operation }
+    }
+
+    /// Makes the request fail unless the document has this version. `None` accepts any.
+    pub fn if_version(self, version: impl Into<Option<u64>>) -> Self {
+        Self { if_version: version.into(), ..self }
+    }
+}
+
+/// A value that has no JSON form is a bug. The leader cannot parse the empty text that stands for it,
+/// so it costs one request, and not the node.
+fn json(value: &impl Serialize) -> String {
+    to_json(value).unwrap_or_default()
 }
 
 /// Sent between nodes: append only.
