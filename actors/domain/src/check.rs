@@ -5,7 +5,7 @@ use std::{
     str::FromStr,
 };
 
-use crate::{id::PrefixedId, payment_method::PaymentMethod, shop::ShopLanguage};
+use crate::{error_text::ErrorText, id::PrefixedId, payment_method::PaymentMethod, shop::ShopLanguage};
 
 /// Maximum number of field errors in one response; further ones are left out.
 pub const FIELD_ERRORS_MAX: usize = 50;
@@ -17,7 +17,7 @@ pub struct FieldFault {
     pub pointer: String,
     /// One of the API's codes for fields, such as `OUT_OF_RANGE`.
     pub code: &'static str,
-    pub message: String,
+    pub message: ErrorText,
 }
 
 /// A part of a request that is not checked yet.
@@ -43,13 +43,13 @@ pub struct Check {
 }
 
 impl Check {
-    pub fn wrong(&mut self, at: impl Display, code: &'static str, message: impl Display) {
+    pub fn wrong(&mut self, at: impl Display, code: &'static str, message: impl Into<ErrorText>) {
         if self.faults.len() < FIELD_ERRORS_MAX {
-            self.faults.push(FieldFault { pointer: at.to_string(), code, message: message.to_string() });
+            self.faults.push(FieldFault { pointer: at.to_string(), code, message: message.into() });
         }
     }
 
-    pub fn require(&mut self, is_valid: bool, at: impl Display, message: impl Display) {
+    pub fn require(&mut self, is_valid: bool, at: impl Display, message: impl Into<ErrorText>) {
         if !is_valid {
             self.wrong(at, "INVALID", message);
         }

@@ -29,6 +29,7 @@ pub mod country;
 pub mod coupon_request;
 pub mod document;
 pub mod entity;
+mod error_text;
 pub mod escrow;
 mod event_id;
 pub mod external_account;
@@ -74,6 +75,7 @@ pub use document::{
     AUDIT_LEVEL, Document, DocumentCommand, DocumentEvent, FULFILMENT_LEVEL, PAYMENTS_LEVEL, SELLING_LEVEL,
 };
 pub use entity::{At, Entity, Impossible, Kind};
+pub use error_text::ErrorText;
 pub use escrow::{Decision, Live};
 pub use event_id::EventId;
 pub use id::{AccountId, ClaimId, OrderId, SkuId, Uid};

@@ -75,10 +75,9 @@ impl<'a> Entered<'a> {
 
         let unknown = values.keys().find(|key| asked.iter().all(|field| field.key != **key));
         let unknown = unknown.map(|key| ValueFault::not_offered(key));
-        let invalid = check
-            .faults
-            .first()
-            .map(|fault| ValueFault::new("VALUE", fault.pointer.split('/').next().unwrap_or_default(), &fault.message));
+        let invalid = check.faults.first().map(|fault| {
+            ValueFault::new("VALUE", fault.pointer.split('/').next().unwrap_or_default(), &fault.message.to_string())
+        });
         Self { asked, entries, fault: unknown.or(invalid) }
     }
 }

@@ -3,7 +3,7 @@
 
 use std::{cmp::Reverse, collections::BTreeMap, sync::LazyLock};
 
-use agora_domain::shop::ShopLanguage;
+use agora_domain::{ErrorText, shop::ShopLanguage};
 use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
 
@@ -66,7 +66,11 @@ pub struct KeyedMessage<'a> {
 ///
 /// # Errors
 /// Those of the serializer.
-pub fn write_with_key<S: Serializer>(message: &str, serializer: S) -> Result<S::Ok, S::Error> {
-    let (key, values) = error_key(message);
+pub fn write_with_key<S: Serializer>(text: &ErrorText, serializer: S) -> Result<S::Ok, S::Error> {
+    let message = &text.to_string();
+    let (key, values) = match text.values() {
+        [] => error_key(message),
+        values => (text.key(), values.iter().map(|(name, value)| (*name, value.as_str())).collect()),
+    };
     KeyedMessage { message, key, values }.serialize(serializer)
 }

@@ -5,7 +5,7 @@ use std::fmt::Display;
 
 use agora_actors::ReadView;
 use agora_domain::{
-    AccountId, Currency, SkuId, Uid,
+    AccountId, Currency, ErrorText, SkuId, Uid,
     check::FieldFault,
     document::all_kinds,
     form::FormMark,
@@ -63,8 +63,8 @@ impl RuleReader<'_> {
         }
     }
 
-    pub fn wrong(&mut self, at: impl Display, code: &'static str, message: impl Display) {
-        self.check.wrong(format_args!("{}{at}", self.root), code, format_args!("{message}"));
+    pub fn wrong(&mut self, at: impl Display, code: &'static str, message: impl Into<ErrorText>) {
+        self.check.wrong(format_args!("{}{at}", self.root), code, message);
     }
 
     /// Merges the given fields into the stored ones. Unchanged values are not checked again, so that

@@ -310,7 +310,7 @@ mod tests {
         {
             let problem = Query::parse(Some(text), ALLOWED).unwrap_err();
             assert_eq!(problem.code, Code::UnknownParameter, "{text}");
-            assert!(problem.errors[0].message.ends_with(nearest), "{text}: {}", problem.errors[0].message);
+            assert!(problem.errors[0].message.to_string().ends_with(nearest), "{text}: {}", problem.errors[0].message);
         }
         assert_eq!(Query::parse(Some("a=1"), &[]).unwrap_err().code, Code::UnknownParameter);
     }

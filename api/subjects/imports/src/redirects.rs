@@ -15,7 +15,7 @@ use agora_api_base::{
     },
     shared::{pages::ShopPages, redirects::redirect_target},
 };
-use agora_domain::{AUDIT_LEVEL, Uid, document::DocumentOperation, people::Permission};
+use agora_domain::{AUDIT_LEVEL, ErrorText, Uid, document::DocumentOperation, people::Permission};
 use agora_files::{RedirectFileError, RedirectRow, TextEncoding, read_redirects};
 use futures_util::future::join_all;
 use http::Method;
@@ -78,12 +78,12 @@ struct RedirectProblem {
     value: String,
     #[serde(flatten, serialize_with = "agora_language::write_with_key")]
     #[schemars(with = "agora_language::KeyedMessage<'static>")]
-    message: String,
+    message: ErrorText,
 }
 
 impl RedirectImport {
-    fn skip(&mut self, row: u64, code: &'static str, value: &str, message: &str) {
-        self.problems.push(RedirectProblem { row, code, value: value.to_owned(), message: message.to_owned() });
+    fn skip(&mut self, row: u64, code: &'static str, value: &str, message: impl Into<ErrorText>) {
+        self.problems.push(RedirectProblem { row, code, value: value.to_owned(), message: message.into() });
     }
 }
 
@@ -169,7 +169,7 @@ fn plan(
         } else if let Some(damaged) = [&from, &to].into_iter().find(|text| text.contains(char::REPLACEMENT_CHARACTER)) {
             result.skip(row, "TEXT_DAMAGED", damaged, "has characters that cannot be read: choose another encoding");
         } else if let Some(fault) = faults.first() {
-            result.skip(row, "INVALID", if fault.pointer == "/to" { &to } else { &from }, &fault.message);
+            result.skip(row, "INVALID", if fault.pointer == "/to" { &to } else { &from }, fault.message.clone());
         } else if let Some(earlier) = targets.get(&redirect.from) {
             if *earlier == redirect.to {
                 result.unchanged += 1;
@@ -191,7 +191,7 @@ fn plan(
     for (row, to) in accepted {
         // The end of a chain is checked in its own row.
         if !targets.contains_key(&Redirect::new(&to, "").from) && pages.is_missing(&to)? {
-            let message = "is no page of the shop, so visitors get an error".to_owned();
+            let message = "is no page of the shop, so visitors get an error".into();
             result.missing_pages.push(RedirectProblem { row, code: "MISSING_PAGE", value: to, message });
         }
     }

@@ -50,7 +50,7 @@ pub fn parameter(name: &str) -> Option<Value> {
 }
 
 /// Returns the 400 for a parameter whose value cannot be served.
-pub fn invalid(parameter: &'static str, message: impl Into<String>) -> Box<Problem> {
+pub fn invalid(parameter: &'static str, message: impl Into<agora_domain::ErrorText>) -> Box<Problem> {
     Problem::invalid(FieldError::parameter(parameter, "INVALID", message))
 }
 

@@ -20,7 +20,7 @@ use std::{borrow::Cow, io, time::Duration};
 
 use agora_actors::{ReadError, WriteError};
 use agora_domain::{
-    Rejection,
+    ErrorText, Rejection,
     check::FieldFault,
     document::{CodedRefusal, state::UnreadableBody},
 };
@@ -74,23 +74,27 @@ pub struct FieldError {
     pub code: &'static str,
     #[serde(flatten, serialize_with = "agora_language::write_with_key")]
     #[schemars(with = "KeyedMessage<'static>")]
-    pub message: String,
+    pub message: ErrorText,
 }
 
 impl FieldError {
     /// An error in the request body.
-    pub fn body(pointer: impl Into<String>, code: &'static str, message: impl Into<String>) -> Self {
+    pub fn body(pointer: impl Into<String>, code: &'static str, message: impl Into<ErrorText>) -> Self {
         Self { pointer: pointer.into(), parameter: None, header: None, code, message: message.into() }
     }
 
     /// An error in the query string or the path.
-    pub fn parameter(parameter: impl Into<Cow<'static, str>>, code: &'static str, message: impl Into<String>) -> Self {
+    pub fn parameter(
+        parameter: impl Into<Cow<'static, str>>,
+        code: &'static str,
+        message: impl Into<ErrorText>,
+    ) -> Self {
         let parameter = Some(parameter.into());
         Self { pointer: String::new(), parameter, header: None, code, message: message.into() }
     }
 
     /// An error in a header.
-    pub fn header(header: &'static str, code: &'static str, message: impl Into<String>) -> Self {
+    pub fn header(header: &'static str, code: &'static str, message: impl Into<ErrorText>) -> Self {
         Self { pointer: String::new(), parameter: None, header: Some(header), code, message: message.into() }
     }
 }
@@ -176,7 +180,7 @@ impl Problem {
     pub fn of_errors(code: Code, errors: Vec<FieldError>) -> Box<Self> {
         let detail = match errors.as_slice() {
             [] => String::from("the request is invalid"),
-            [only] => only.message.clone(),
+            [only] => only.message.to_string(),
             [first, rest @ ..] => format!("{} (and {} more)", first.message, rest.len()),
         };
         let mut problem = Self::new(code, detail);

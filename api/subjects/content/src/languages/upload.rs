@@ -189,7 +189,7 @@ fn message_fault(key: &str, text: &str) -> Option<String> {
 
     if key.contains("{{code}}") {
         let empty = NotificationTemplate::empty(Scene::SignInCode, Medium::Sms, ShopLanguage::ENGLISH);
-        return Some(NotificationTemplate { body: text.to_owned(), ..empty }.faults().pop()?.message);
+        return Some(NotificationTemplate { body: text.to_owned(), ..empty }.faults().pop()?.message.to_string());
     }
     NotificationTemplate::has_web_address(text)
         .then(|| "must have no web address, because it could be mistaken for the button".to_owned())

@@ -40,7 +40,7 @@ pub fn plan(view: &ReadView, product: &ImportedProduct) -> ApiResult<Result<Step
     };
     if let Some(fault) = maker.faults().first() {
         let column = format!("manufacturer{}", fault.pointer);
-        return Ok(Err(RowIssue::of(fault.code, fault.message.clone()).for_value(&column, &maker.name)));
+        return Ok(Err(RowIssue::of(fault.code, fault.message.to_string()).for_value(&column, &maker.name)));
     }
 
     let operation = DocumentOperation::Create(json_text(&maker));

@@ -198,7 +198,7 @@ pub(super) async fn download(
             return Ok(Err(problem
                 .errors
                 .first()
-                .map_or_else(|| problem.detail.to_string(), |error| error.message.clone())));
+                .map_or_else(|| problem.detail.to_string(), |error| error.message.to_string())));
         }
         retries += 1;
         sleep(PAUSE).await;

@@ -150,7 +150,7 @@ fn plan_translation(
     let mut check = Check::default();
     let texts = checked(Translation { object_id: format!("{prefix}{object}"), ..given.texts.clone() }, &mut check);
     Ok(match check.faults.pop() {
-        Some(fault) => Err(RowIssue::of(fault.code, fault.message).in_column(&fault.pointer)),
+        Some(fault) => Err(RowIssue::of(fault.code, fault.message.to_string()).in_column(&fault.pointer)),
         None if object < writer.import => {
             let stored = view.content::<Translation>(Translation::id_of(object, texts.language))?;
             if stored == Some(texts) { Ok(StepPlan::Nothing) } else { Err(kept("translation")) }

@@ -118,7 +118,7 @@ pub fn rehearse(file: &mut ReadFile, shop: &Shop) -> ApiResult<()> {
 }
 
 fn impossible(code: &str, problem: &Problem) -> String {
-    let message = problem.errors.first().map_or_else(|| problem.detail.to_string(), |error| error.message.clone());
+    let message = problem.errors.first().map_or_else(|| problem.detail.to_string(), |error| error.message.to_string());
     format!("the price list {code} is not possible: {message}")
 }
 

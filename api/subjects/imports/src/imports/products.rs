@@ -48,7 +48,7 @@ fn built_in_fields(product: &ImportedProduct, categories: &Categories) -> Result
         let column = error.pointer.rsplit('/').find(|part| part.parse::<usize>().is_err()).unwrap_or_default();
         let variant = error.pointer.strip_prefix("/variants/").and_then(|rest| rest.split('/').next());
         let variant = variant.and_then(|at| product.variants.get(at.parse::<usize>().ok()?));
-        let issue = RowIssue::of(error.code, error.message.clone()).in_column(column);
+        let issue = RowIssue::of(error.code, error.message.to_string()).in_column(column);
         Box::new(match variant {
             Some(variant) => issue.at(variant.row, variant.line),
             None => issue,

@@ -145,6 +145,6 @@ pub fn app_with_statements(view: &ReadView, method: &OwnPaymentMethod) -> ApiRes
     Ok(view.content::<App>(id.uid())?.filter(|app| app.capabilities.contains(&AppCapability::Statements)))
 }
 
-fn invalid(pointer: &str, message: impl Into<String>) -> Box<Problem> {
+fn invalid(pointer: &str, message: impl Into<agora_domain::ErrorText>) -> Box<Problem> {
     Problem::invalid(FieldError::body(pointer, "INVALID", message))
 }

@@ -1,0 +1,97 @@
+//! The text of an error as a key with values, from which a client can build it in any language.
+
+use std::{
+    borrow::Cow,
+    fmt::{self, Display},
+};
+
+/// The key is the English sentence with `{placeholders}`. `api/texts/en/errors.json` lists the keys
+/// that merchants can meet.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ErrorText {
+    key: Cow<'static, str>,
+    values: Vec<(&'static str, String)>,
+}
+
+impl ErrorText {
+    pub const fn new(key: &'static str) -> Self {
+        Self { key: Cow::Borrowed(key), values: Vec::new() }
+    }
+
+    /// Passes on the words of another program, which have no key.
+    pub fn verbatim(text: impl Display) -> Self {
+        Self { key: Cow::Owned(text.to_string()), values: Vec::new() }
+    }
+
+    /// Gives the placeholder `{name}` its value.
+    pub fn with(mut self, name: &'static str, value: impl Display) -> Self {
+        self.values.push((name, value.to_string()));
+        self
+    }
+
+    pub fn key(&self) -> &str {
+        &self.key
+    }
+
+    pub fn values(&self) -> &[(&'static str, String)] {
+        &self.values
+    }
+}
+
+/// Reads the key once, so braces in a value stay as they are.
+impl Display for ErrorText {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut parts = self.key.split('{');
+        out.write_str(parts.next().unwrap_or_default())?;
+
+        for part in parts {
+            let filled = part.split_once('}').and_then(|(name, rest)| {
+                let (_, value) = self.values.iter().find(|(known, _)| *known == name)?;
+                Some((value, rest))
+            });
+            match filled {
+                Some((value, rest)) => write!(out, "{value}{rest}")?,
+                None => write!(out, "{{{part}")?,
+            }
+        }
+        Ok(())
+    }
+}
+
+impl std::error::Error for ErrorText {}
+
+impl From<&str> for ErrorText {
+    fn from(key: &str) -> Self {
+        Self::verbatim(key)
+    }
+}
+
+impl From<String> for ErrorText {
+    fn from(text: String) -> Self {
+        Self::verbatim(text)
+    }
+}
+
+impl From<&String> for ErrorText {
+    fn from(text: &String) -> Self {
+        Self::verbatim(text)
+    }
+}
+
+impl From<fmt::Arguments<'_>> for ErrorText {
+    fn from(text: fmt::Arguments<'_>) -> Self {
+        Self::verbatim(text)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_placeholders_of_the_key_are_filled() {
+        let text = ErrorText::new("{name} needs {{link}} or {max} {").with("name", "{max}").with("max", 3);
+        assert_eq!(text.to_string(), "{max} needs {{link}} or 3 {");
+        assert_eq!(ErrorText::verbatim("no {max}").to_string(), "no {max}");
+    }
+}
