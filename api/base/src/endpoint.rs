@@ -2,8 +2,10 @@
 //!
 //! An [`Endpoint`] describes itself completely: method, path, required key, query parameters, and
 //! the schemas of request and response. The router, the OpenAPI document, the metrics and the tests
-//! over all routes are built from the same table, so they always agree on which routes exist.
+//! over all routes are built from the same table, so they always agree on which routes exist. The
+//! body, `If-Match` and the response are those of the handler's signature.
 
+mod arguments;
 mod call;
 pub mod disk_guard;
 mod inner;
@@ -11,6 +13,7 @@ mod key_change;
 pub mod maintenance;
 pub mod node_rules;
 mod replay;
+mod signature;
 mod steps;
 
 use std::{future::Future, sync::Arc};
@@ -21,7 +24,9 @@ use http::{Method, StatusCode, Uri};
 use schemars::JsonSchema;
 
 pub use self::{
+    arguments::{Argument, JsonBody, NoBody, OptionalBody, OptionalSentBody, SentBody},
     call::{Call, odd_answer, written_document},
+    signature::{DeclaredReply, HandlerFn},
     steps::{router, unknown_path},
 };
 use crate::{
@@ -87,23 +92,27 @@ pub struct Endpoint {
 }
 
 impl Endpoint {
-    fn new<F, R>(method: Method, path: &'static str, access: Access, operation: &'static str, handler: F) -> Self
-    where
-        F: Fn(Call) -> R + Send + Sync + 'static,
-        R: Future<Output = ApiResult<Reply>> + Send + 'static,
-    {
-        Self::with_handler(method, path, access, operation, Arc::new(move |call| Box::pin(handler(call))))
-    }
-
-    #[inline(never)]
-    fn with_handler(
+    fn new<A, H: HandlerFn<A>>(
         method: Method,
         path: &'static str,
         access: Access,
         operation: &'static str,
-        handler: Handler,
+        handler: H,
     ) -> Self {
-        Self {
+        let start = Arc::new(move |call, sent: &_| handler.start(call, sent));
+        Self::declared(method, path, access, operation, H::declare, start)
+    }
+
+    #[inline(never)]
+    fn declared(
+        method: Method,
+        path: &'static str,
+        access: Access,
+        operation: &'static str,
+        declare: fn(&mut Self),
+        start: Arc<signature::Start>,
+    ) -> Self {
+        let mut endpoint = Self {
             method,
             path,
             access,
@@ -127,36 +136,30 @@ impl Endpoint {
             is_packed: false,
             body_bytes_max: 0,
             further_errors: &[],
-            handler,
+            handler: signature::without_body(Arc::clone(&start)),
+        };
+
+        declare(&mut endpoint);
+        if endpoint.request.is_some() {
+            endpoint.handler = signature::with_body(start);
         }
+        endpoint
     }
 
     /// An endpoint that only reads.
-    pub fn get<F, R>(path: &'static str, access: Access, operation: &'static str, handler: F) -> Self
-    where
-        F: Fn(Call) -> R + Send + Sync + 'static,
-        R: Future<Output = ApiResult<Reply>> + Send + 'static,
-    {
+    pub fn get<A>(path: &'static str, access: Access, operation: &'static str, handler: impl HandlerFn<A>) -> Self {
         Self::new(Method::GET, path, access, operation, handler)
     }
 
     /// An endpoint that writes to the shop. It requires an idempotency key.
-    pub fn write<F, R>(method: Method, path: &'static str, operation: &'static str, handler: F) -> Self
-    where
-        F: Fn(Call) -> R + Send + Sync + 'static,
-        R: Future<Output = ApiResult<Reply>> + Send + 'static,
-    {
+    pub fn write<A>(method: Method, path: &'static str, operation: &'static str, handler: impl HandlerFn<A>) -> Self {
         let mut endpoint = Self::new(method, path, Access::Shop, operation, handler);
         endpoint.is_keyed = true;
         endpoint
     }
 
     /// An endpoint that receives a file, evaluates it and writes nothing.
-    pub fn evaluate<F, R>(path: &'static str, operation: &'static str, handler: F) -> Self
-    where
-        F: Fn(Call) -> R + Send + Sync + 'static,
-        R: Future<Output = ApiResult<Reply>> + Send + 'static,
-    {
+    pub fn evaluate<A>(path: &'static str, operation: &'static str, handler: impl HandlerFn<A>) -> Self {
         let mut endpoint = Self::new(Method::POST, path, Access::Shop, operation, handler);
         endpoint.takes_file = true;
         endpoint
@@ -164,30 +167,18 @@ impl Endpoint {
 
     /// An endpoint for cluster administration. Its actions are idempotent, so it requires no
     /// idempotency key.
-    pub fn act<F, R>(method: Method, path: &'static str, operation: &'static str, handler: F) -> Self
-    where
-        F: Fn(Call) -> R + Send + Sync + 'static,
-        R: Future<Output = ApiResult<Reply>> + Send + 'static,
-    {
+    pub fn act<A>(method: Method, path: &'static str, operation: &'static str, handler: impl HandlerFn<A>) -> Self {
         Self::new(method, path, Access::Admin, operation, handler)
     }
 
     /// An endpoint for signing in and for sessions. It requires neither a key nor an idempotency key:
     /// the request proves by itself who sends it.
-    pub fn sign_in<F, R>(path: &'static str, operation: &'static str, handler: F) -> Self
-    where
-        F: Fn(Call) -> R + Send + Sync + 'static,
-        R: Future<Output = ApiResult<Reply>> + Send + 'static,
-    {
+    pub fn sign_in<A>(path: &'static str, operation: &'static str, handler: impl HandlerFn<A>) -> Self {
         Self::new(Method::POST, path, Access::SignIn, operation, handler)
     }
 
     /// An endpoint that another service calls. The handler must verify the signature of the body.
-    pub fn callback<F, R>(path: &'static str, operation: &'static str, handler: F) -> Self
-    where
-        F: Fn(Call) -> R + Send + Sync + 'static,
-        R: Future<Output = ApiResult<Reply>> + Send + 'static,
-    {
+    pub fn callback<A>(path: &'static str, operation: &'static str, handler: impl HandlerFn<A>) -> Self {
         Self::new(Method::POST, path, Access::SignIn, operation, handler).takes_file()
     }
 

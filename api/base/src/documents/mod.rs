@@ -32,7 +32,7 @@ use serde_json::{
 
 use crate::{
     access::auth::Access,
-    endpoint::{Call, Endpoint, odd_answer},
+    endpoint::{Call, Endpoint, odd_answer, written_document},
     request::{
         body::parse,
         check::Check,
@@ -47,6 +47,7 @@ use crate::{
         reply::Reply,
         text::Text,
         time::Time,
+        typed::{Created, Json, TypedReply},
     },
 };
 
@@ -267,6 +268,38 @@ pub async fn merged_page<T: DocumentBody, V: Serialize>(
     page_of_kind(call, &T::KIND, keys, newest_first, &show).await
 }
 
+/// Responds with a page of a list, without the documents for which `show` returns `None`.
+///
+/// # Errors
+/// 400 and 410 for an invalid limit or cursor, and those of `show`.
+pub async fn page_of<T: DocumentBody, V: Serialize>(
+    call: &Call,
+    key: ListKey,
+    show: impl Fn(&ReadView, &Document) -> ApiResult<Option<V>> + Sync,
+) -> ApiResult<Json<PageView<V>>> {
+    sorted_page_of::<T, V>(call, key, false, show).await
+}
+
+/// Responds like [`page_of`], with the oldest or the newest document first.
+pub async fn sorted_page_of<T: DocumentBody, V: Serialize>(
+    call: &Call,
+    key: ListKey,
+    newest_first: bool,
+    show: impl Fn(&ReadView, &Document) -> ApiResult<Option<V>> + Sync,
+) -> ApiResult<Json<PageView<V>>> {
+    merged_page_of::<T, V>(call, &[key], newest_first, show).await
+}
+
+/// Responds like [`sorted_page_of`], from several lists that have no document in common.
+pub async fn merged_page_of<T: DocumentBody, V: Serialize>(
+    call: &Call,
+    keys: &[ListKey],
+    newest_first: bool,
+    show: impl Fn(&ReadView, &Document) -> ApiResult<Option<V>> + Sync,
+) -> ApiResult<Json<PageView<V>>> {
+    merged_page::<T, V>(call, keys, newest_first, show).await.map(Json::unchecked)
+}
+
 type ShowItem<'a> = dyn Fn(&ReadView, &Document) -> ApiResult<Option<Box<RawValue>>> + Sync + 'a;
 
 fn page_of_kind<'a>(
@@ -412,6 +445,18 @@ fn path_uid<T: DocumentBody>(call: &Call) -> ApiResult<Uid> {
     path_id::<T>(call).map(PrefixedId::uid)
 }
 
+/// Submits a change of one document, if it has the version that `If-Match` names. `key` replaces the
+/// key with the fingerprint of the request.
+pub fn write_expected<'a>(
+    call: &'a Call,
+    key: Option<KeyRef>,
+    request: DocumentRequest,
+    expected: Option<&'a Expected>,
+) -> BoxFuture<'a, ApiResult<Written>> {
+    let id = request.id.unwrap_or(Uid(0));
+    change_of_kind(call, key, request.kind, id, expected, request.operation)
+}
+
 /// Submits a change of one document.
 ///
 /// # Errors
@@ -473,6 +518,22 @@ fn change_of_kind<'a>(
 pub fn show_written<T: DocumentBody>(written: &Written, document: &Document, success: Success) -> ApiResult<Reply> {
     let reply = Reply::json(success, &DocumentView::<T>::new(document, written.index)?);
     Ok(reply.version(document.version).written(written.index, written.replayed))
+}
+
+/// Responds with the document that a request has written.
+pub fn shown<T: DocumentBody, const STATUS: u16>(written: &Written) -> ApiResult<TypedReply<DocumentView<T>, STATUS>> {
+    let document = written_document(written)?;
+    Ok(TypedReply::new(&DocumentView::new(document, written.index)?).version(document.version).written(written))
+}
+
+/// Responds with a new document, and its address below `path`.
+pub fn created<T: DocumentBody>(written: &Written, path: &str) -> ApiResult<Created<DocumentView<T>>> {
+    Ok(shown(written)?.at(location::<T>(written, path)?))
+}
+
+/// Returns the address of a new document below `path`.
+pub fn location<T: DocumentBody>(written: &Written, path: &str) -> ApiResult<String> {
+    Ok(format!("{path}/{}", DocumentId::<T>::from(written_document(written)?.id)))
 }
 
 /// Stores a document with a code, unless another request has already done so.

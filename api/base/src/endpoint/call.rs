@@ -392,7 +392,11 @@ impl Call {
     ///
     /// # Errors
     /// Every rejection and every error of the shop, including an unknown outcome.
-    pub fn write(&self, command: Command) -> BoxFuture<'_, ApiResult<Written>> {
+    pub fn write(&self, command: impl Into<Command>) -> BoxFuture<'_, ApiResult<Written>> {
+        self.write_boxed(command.into())
+    }
+
+    fn write_boxed(&self, command: Command) -> BoxFuture<'_, ApiResult<Written>> {
         Box::pin(self.write_unboxed(command))
     }
 
@@ -477,7 +481,11 @@ impl Call {
     ///
     /// # Errors
     /// The same as [`Self::write`].
-    pub fn write_once(&self, command: Command) -> BoxFuture<'_, ApiResult<Written>> {
+    pub fn write_once(&self, command: impl Into<Command>) -> BoxFuture<'_, ApiResult<Written>> {
+        self.submit_once(command.into())
+    }
+
+    fn submit_once(&self, command: Command) -> BoxFuture<'_, ApiResult<Written>> {
         let key = KeyRef { hash: self.api.new_trace(), fingerprint: fingerprint(&command) };
         Box::pin(self.submit(key, false, command))
     }
@@ -486,7 +494,11 @@ impl Call {
     ///
     /// # Errors
     /// The same as [`Self::write`].
-    pub fn write_under(&self, key: KeyRef, command: Command) -> BoxFuture<'_, ApiResult<Written>> {
+    pub fn write_under(&self, key: KeyRef, command: impl Into<Command>) -> BoxFuture<'_, ApiResult<Written>> {
+        self.submit_under(key, command.into())
+    }
+
+    fn submit_under(&self, key: KeyRef, command: Command) -> BoxFuture<'_, ApiResult<Written>> {
         let is_own_key = self.key_hash().is_ok_and(|own| own == key.hash);
         Box::pin(self.submit(key, is_own_key, self.annotated(command)))
     }

@@ -15,12 +15,13 @@ use super::{Form, NewBody, RuleWrite};
 use crate::{
     access::auth::Access,
     documents::{json_text, remove_fields},
-    endpoint::{Call, Endpoint, written_document},
-    request::headers::Reading,
+    endpoint::{Call, Endpoint, SentBody, written_document},
+    request::headers::{Expected, Reading},
     response::{
         problem::{ApiResult, Success},
         reply::Reply,
         time::Time,
+        typed::Json,
     },
 };
 
@@ -112,6 +113,49 @@ pub fn show_stored<T: DocumentBody + Default>(rows: &ReadView, id: Uid, more: im
 pub fn show_written<T: DocumentBody + Default>(written: &Written, more: impl Serialize) -> ApiResult<Reply> {
     let document = written_document(written)?;
     Ok(show::<T>(document.id, Some(document), more)?.written(written.index, written.replayed))
+}
+
+/// Begins a `PUT`.
+pub async fn begin<B>(call: &Call, id: Uid, expected: Expected, sent: &SentBody<B>) -> ApiResult<RuleWrite> {
+    let mut write = RuleWrite::changing(call, id, expected, sent).await?;
+    if let Value::Object(fields) = &mut write.given {
+        fields.retain(|name, _| !IGNORED.contains(&name.as_str()));
+    }
+    Ok(write)
+}
+
+/// Finishes a `PUT`, if `accept` has no objection to the new rule.
+pub async fn finish<T: DocumentBody + Default>(
+    form: &Form<T>,
+    call: &Call,
+    write: RuleWrite,
+    accept: impl Fn(&T) -> ApiResult<()>,
+) -> ApiResult<Json<ReplacedView<T>>> {
+    let command = |write: &RuleWrite| {
+        let rule = write.content(form)?;
+        accept(&rule)?;
+        write.replace_with(&rule)
+    };
+    written(&write.submit(call, command).await?, ())
+}
+
+/// Responds with a rule and the fields in `more`.
+pub fn stored<T: DocumentBody + Default, M: Serialize>(
+    rows: &ReadView,
+    id: Uid,
+    more: M,
+) -> ApiResult<Json<ReplacedView<T, M>>> {
+    let document = rows.document::<T>(id.into())?;
+    Ok(Json::unchecked(show::<T>(id, document.as_ref(), more)?).read(rows))
+}
+
+/// Responds with the rule that was written and the fields in `more`.
+pub fn written<T: DocumentBody + Default, M: Serialize>(
+    written: &Written,
+    more: M,
+) -> ApiResult<Json<ReplacedView<T, M>>> {
+    let document = written_document(written)?;
+    Ok(Json::unchecked(show::<T>(document.id, Some(document), more)?).written(written))
 }
 
 fn show<T: DocumentBody + Default>(id: Uid, document: Option<&Document>, more: impl Serialize) -> ApiResult<Reply> {

@@ -14,7 +14,7 @@ use serde_json::{Map, Value, json};
 use super::{Form, RuleReader};
 use crate::{
     documents::json_text,
-    endpoint::Call,
+    endpoint::{Call, SentBody},
     request::{
         as_sent::SentRequest,
         body::parse,
@@ -40,7 +40,22 @@ impl RuleWrite {
     /// 400 if the body is not a JSON object, 428 for a change without `If-Match`.
     pub async fn receive(call: &mut Call, id: Option<Uid>) -> ApiResult<Self> {
         let target = id.map(|id| headers::if_match(&call.headers).map(|expected| (id, expected))).transpose()?;
-        let mut given = Value::Object(parse::<Map<String, Value>>(&call.body().await?)?);
+        let sent = call.body().await?;
+        Self::of_bytes(call, &sent, target).await
+    }
+
+    /// Begins to create a document, or to evaluate a body without a write.
+    pub async fn new<B>(call: &Call, sent: &SentBody<B>) -> ApiResult<Self> {
+        Self::of_bytes(call, sent.bytes(), None).await
+    }
+
+    /// Begins to change the document `id`.
+    pub async fn changing<B>(call: &Call, id: Uid, expected: Expected, sent: &SentBody<B>) -> ApiResult<Self> {
+        Self::of_bytes(call, sent.bytes(), Some((id, expected))).await
+    }
+
+    async fn of_bytes(call: &Call, sent: &[u8], target: Option<(Uid, Expected)>) -> ApiResult<Self> {
+        let mut given = Value::Object(parse::<Map<String, Value>>(sent)?);
         given.sort_all_objects();
         let rows = call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?;
         let settings = settings_in(&rows, &call.api.shop)?;
@@ -88,6 +103,11 @@ impl RuleWrite {
         let (kind, stored, target) = (T::KIND.number, self.stored::<T>()?, self.target.as_ref());
         let if_version = target.map(|(id, expected)| expected.choose(version_before(stored.as_ref(), kind, *id)));
         Ok(DocumentRequest { kind, id: target.map(|(id, _)| *id), if_version, operation })
+    }
+
+    /// Returns the request that replaces the version that was read here.
+    pub fn replace_with<T: DocumentBody>(&self, content: &T) -> ApiResult<Command> {
+        Ok(self.request::<T>(DocumentOperation::Put(json_text(content)))?.into())
     }
 
     /// Returns the request that merges the body into the stored rule.

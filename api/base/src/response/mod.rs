@@ -10,4 +10,5 @@ pub mod schema;
 pub mod tables;
 pub mod text;
 pub mod time;
+pub mod typed;
 pub mod warnings;

@@ -120,6 +120,10 @@ impl Reply {
         }
     }
 
+    pub(super) fn with_status(self, success: Success) -> Self {
+        Self { status: success.status(), ..self }
+    }
+
     /// Sets the status of an error, for a client that requires a body in its own format.
     pub fn failed_with(mut self, code: Option<Code>) -> Self {
         self.status = code.map_or(self.status, Code::status);

@@ -60,7 +60,20 @@ pub struct GiftCardCode {
 /// # Errors
 /// 404 for an unknown code, and 429 after too many of them.
 pub async fn card_in_body(call: &mut Call, order: Option<OrderId>) -> ApiResult<(ReadView, StoredGiftCard)> {
-    let GiftCardCode { code } = parse(&call.body().await?)?;
+    let given = parse(&call.body().await?)?;
+    card_of_code(call, given, order).await
+}
+
+/// Returns the card whose code a client has sent.
+///
+/// # Errors
+/// 404 for an unknown code, and 429 after too many of them.
+pub async fn card_of_code(
+    call: &Call,
+    given: GiftCardCode,
+    order: Option<OrderId>,
+) -> ApiResult<(ReadView, StoredGiftCard)> {
+    let GiftCardCode { code } = given;
     let mut check = Check::default();
     let code = check.read("/code", code);
     let hash = code_hash(&call.api, &check.done(code)?);

@@ -10,9 +10,9 @@ use agora_api_base::{
     endpoint::Call,
     request::parameters::required,
     response::{
-        problem::{ApiResult, Code, FieldError, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, FieldError, Problem},
         schema::{about, order_no},
+        typed::Created,
     },
     slots::WorkSlots,
 };
@@ -57,7 +57,7 @@ pub fn order_of(call: &Call) -> ApiResult<OrderId> {
 }
 
 /// Stores the body as a photo of an order that has fewer than `count_max`. The caller checks the access.
-pub fn upload(mut call: Call, order: OrderId, count_max: usize) -> BoxFuture<'static, ApiResult<Reply>> {
+pub fn upload(mut call: Call, order: OrderId, count_max: usize) -> BoxFuture<'static, ApiResult<Created<OrderPhoto>>> {
     Box::pin(async move {
         let original = receive(&mut call).await?;
         let _permit = UPLOADS.try_take(&call.api).ok_or_else(|| {
@@ -75,7 +75,7 @@ pub fn upload(mut call: Call, order: OrderId, count_max: usize) -> BoxFuture<'st
         let stored = store(&call.api, photo, String::new(), Some(order), call.trace, call.requester(), key).await?;
 
         let body = OrderPhoto { url: PhotoLinks::of(&call.api).link(&hash, None), hash };
-        Ok(Reply::json(Success::Created, &body).written(stored.index, stored.is_replayed))
+        Ok(Created::new(&body).written_at(stored.index, stored.is_replayed))
     })
 }
 

@@ -2,25 +2,24 @@
 
 use agora_api_base::{
     access::auth::Access,
-    documents::{change, find, json_text, path_id, sorted_page},
-    endpoint::{Call, Endpoint},
+    documents::{find, path_id, sorted_page_of, write_expected},
+    endpoint::{Call, Endpoint, JsonBody, NoBody},
     forms::{Form, replace},
     request::{
-        body::{Nothing, parse, parse_or_empty},
         check::Check,
-        headers::{self, Expected, Reading},
+        headers::{Expected, Reading},
         inputs::FreeText,
     },
     response::{
         page::PageView,
-        problem::{ApiResult, Success},
-        reply::Reply,
+        problem::ApiResult,
         schema::{about, id, one_of, whole},
+        typed::Json,
     },
 };
 use agora_domain::{
     catalogue::Product,
-    document::{DocumentBody, DocumentId, DocumentOperation, ListKey},
+    document::{DocumentBody, DocumentId, DocumentRequest, ListKey},
     id::PrefixedId,
     people::Permission,
     reviews::{Review, ReviewAction, ReviewRejectionReason, ReviewSettings, ReviewStatus},
@@ -37,28 +36,20 @@ const SETTINGS: &str = "/api/v2/settings/reviews";
 static FORM: Form<ReviewSettings> = Form::plain();
 
 pub fn endpoints() -> Vec<Endpoint> {
-    let action = |endpoint: Endpoint| endpoint.needs(Permission::CatalogWrite).returns::<ReviewView>();
+    let action = |endpoint: Endpoint| endpoint.needs(Permission::CatalogWrite);
     vec![
         Endpoint::get(PATH, Access::Shop, "listReviews", list)
             .needs(Permission::CatalogRead)
             .about("Lists the reviews of all statuses, newest first.")
             .reads(&["status", "product_id", "rating", "limit", "cursor"])
-            .describes(parameter)
-            .returns::<PageView<ReviewView>>(),
-        Endpoint::get(ONE, Access::Shop, "getReview", one)
-            .needs(Permission::CatalogRead)
-            .about("Returns a review.")
-            .returns::<ReviewView>(),
+            .describes(parameter),
+        Endpoint::get(ONE, Access::Shop, "getReview", one).needs(Permission::CatalogRead).about("Returns a review."),
         action(Endpoint::write(Method::POST, "/api/v2/reviews/{review_id}/publish", "publishReview", publish))
-            .about("Publishes a review, unless its author has changed it since it was read.")
-            .versioned()
-            .optional_body::<Nothing>(),
+            .about("Publishes a review, unless its author has changed it since it was read."),
         action(Endpoint::write(Method::POST, "/api/v2/reviews/{review_id}/reject", "rejectReview", reject))
-            .about("Hides a review. Its author sees the reason, and can correct it.")
-            .body::<ReviewRejection>(),
+            .about("Hides a review. Its author sees the reason, and can correct it."),
         action(Endpoint::write(Method::POST, "/api/v2/reviews/{review_id}/reply", "replyToReview", reply))
-            .about("Sets the shop's public reply to a review.")
-            .body::<ReviewReply>(),
+            .about("Sets the shop's public reply to a review."),
         replace::read::<ReviewSettings>(SETTINGS, "getReviewSettings")
             .needs(Permission::SettingsRead)
             .about("Returns whether the shop has reviews, and their rules."),
@@ -90,7 +81,7 @@ struct ReviewReply {
     text: FreeText<{ Review::TEXT_CHARS_MAX }>,
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
+async fn list(call: Call) -> ApiResult<Json<PageView<ReviewView>>> {
     call.check_whole_shop("reviews")?;
     let query = call.query()?;
     let status = query.read_choice("status", &ReviewStatus::ALL, ReviewStatus::as_str)?;
@@ -102,7 +93,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
     })?;
 
     let key = product.map(Review::of_product).or(status.map(Review::with_status)).unwrap_or(ListKey::ALL);
-    sorted_page::<Review, _>(&call, key, true, |rows, document| {
+    sorted_page_of::<Review, _>(&call, key, true, |rows, document| {
         let review: Review = document.read()?;
         let is_selected =
             status.is_none_or(|status| status == review.status) && rating.is_none_or(|stars| stars == review.rating);
@@ -111,36 +102,30 @@ async fn list(call: Call) -> ApiResult<Reply> {
     .await
 }
 
-async fn one(call: Call) -> ApiResult<Reply> {
+async fn one(call: Call) -> ApiResult<Json<ReviewView>> {
     call.check_whole_shop("reviews")?;
     let id = path_id::<Review>(&call)?;
     let rows = call.view(Reading::One).await?;
     let document = find(&rows, id)?;
-    let reply = Reply::json(Success::Ok, &ReviewView::new(&call, &rows, &document)?);
-    Ok(reply.version(document.version).read(rows.index(), rows.staleness()))
+    Ok(Json::new(&ReviewView::new(&call, &rows, &document)?).version(document.version).read(&rows))
 }
 
-async fn publish(mut call: Call) -> ApiResult<Reply> {
-    let expected = headers::if_match(&call.headers)?;
-    let Nothing {} = parse_or_empty(&call.body().await?)?;
+async fn publish(call: Call, expected: Expected, _: NoBody) -> ApiResult<Json<ReviewView>> {
     perform(&call, Some(&expected), ReviewAction::Publish).await
 }
 
-async fn reject(mut call: Call) -> ApiResult<Reply> {
-    let ReviewRejection { reason } = parse(&call.body().await?)?;
-    perform(&call, None, ReviewAction::Reject(reason)).await
+async fn reject(call: Call, JsonBody(given): JsonBody<ReviewRejection>) -> ApiResult<Json<ReviewView>> {
+    perform(&call, None, ReviewAction::Reject(given.reason)).await
 }
 
-async fn reply(mut call: Call) -> ApiResult<Reply> {
-    let ReviewReply { text } = parse(&call.body().await?)?;
+async fn reply(call: Call, JsonBody(given): JsonBody<ReviewReply>) -> ApiResult<Json<ReviewView>> {
     let mut check = Check::default();
-    let text = check.read("/text", text);
+    let text = check.read("/text", given.text);
     let text = check.done(text)?;
     perform(&call, None, ReviewAction::Reply(text.trim().to_owned())).await
 }
 
-async fn perform(call: &Call, expected: Option<&Expected>, action: ReviewAction) -> ApiResult<Reply> {
-    let operation = DocumentOperation::Perform(json_text(&action));
-    let written = change::<Review>(call, path_id(call)?, expected, operation).await?;
-    show_written(call, &written, Success::Ok)
+async fn perform(call: &Call, expected: Option<&Expected>, action: ReviewAction) -> ApiResult<Json<ReviewView>> {
+    let request = DocumentRequest::perform::<Review>(path_id::<Review>(call)?.uid(), &action);
+    show_written(call, &write_expected(call, None, request, expected).await?)
 }

@@ -4,10 +4,7 @@ use agora_actors::{ReadView, Written};
 use agora_api_base::{
     documents::DocumentView,
     endpoint::{Call, written_document},
-    response::{
-        problem::{ApiResult, Success},
-        reply::Reply,
-    },
+    response::{problem::ApiResult, typed::TypedReply},
 };
 use agora_api_pictures::photo_links::PhotoLinks;
 use agora_domain::{Document, catalogue::Product, id::PrefixedId, reviews::Review};
@@ -44,8 +41,8 @@ impl ReviewView {
     }
 }
 
-pub fn show_written(call: &Call, written: &Written, success: Success) -> ApiResult<Reply> {
+pub fn show_written<const STATUS: u16>(call: &Call, written: &Written) -> ApiResult<TypedReply<ReviewView, STATUS>> {
     let document = written_document(written)?;
     let view = ReviewView::new(call, &call.api.shop.read_local()?, document)?;
-    Ok(Reply::json(success, &view).version(document.version).written(written.index, written.replayed))
+    Ok(TypedReply::new(&view).version(document.version).written(written))
 }

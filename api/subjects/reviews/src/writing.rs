@@ -3,25 +3,25 @@
 use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
     access::{auth::Access, identity::read, permissions::OpenTo},
-    documents::{self, json_text, path_id},
-    endpoint::{Call, Endpoint, Handler, written_document},
+    documents::{self, path_id},
+    endpoint::{Call, Endpoint, Handler, SentBody},
     request::{
-        body::parse,
         check::Check,
         headers::Reading,
         inputs::{FreeText, GivenId, GivenOrder, GivenPictureHash, List, Ranged},
     },
     response::{
-        problem::{ApiResult, Code, Problem, Success},
+        problem::{ApiResult, Code, Problem},
         reply::Reply,
+        typed::{Created, Json},
     },
     shared::buyers::language::accepted_language,
 };
 use agora_api_pictures::order_photos::{self, OrderPhoto};
 use agora_domain::{
-    Command, Order, OrderId,
+    Order, OrderId,
     catalogue::Product,
-    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
+    document::{DocumentBody, DocumentId, DocumentRequest},
     id::PrefixedId,
     media::MediaFile,
     people::Permission,
@@ -49,18 +49,14 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get("/api/v2/orders/{order_no}/reviewable", Access::Shop, "getReviewable", reviewable)
             .needs(Permission::OrdersRead)
             .open_to(OpenTo::AlsoOrderToken)
-            .about("Returns the products of an order that its buyer can review, and the reviews so far.")
-            .returns::<Reviewable>(),
+            .about("Returns the products of an order that its buyer can review, and the reviews so far."),
         by_buyer(Endpoint::write(Method::POST, PATH, "writeReview", write))
-            .about("Writes a review, or replaces that of the same order and product. Needs the buyer's own token.")
-            .body::<NewReview>()
-            .creates::<ReviewView>(),
+            .about("Writes a review, or replaces that of the same order and product. Needs the buyer's own token."),
         by_buyer(Endpoint::write(Method::POST, "/api/v2/reviews/photos", "uploadReviewPhoto", upload))
             .about("Stores a buyer's photo for a review, scaled down and without metadata. The body is the picture.")
             .reads(&["order_no"])
             .describes(order_photos::parameter)
-            .takes_file()
-            .creates::<OrderPhoto>(),
+            .takes_file(),
         by_buyer(delete).about("Deletes a review: buyers their own, and staff an imported one."),
     ]
 }
@@ -110,8 +106,7 @@ async fn order_of_author(call: &Call, id: OrderId) -> ApiResult<(ReadView, Order
     Ok((rows, order))
 }
 
-async fn reviewable(call: Call) -> ApiResult<Reply> {
-    let id = call.order_in_path()?;
+async fn reviewable(call: Call, id: OrderId) -> ApiResult<Json<Reviewable>> {
     let rows = call.view(Reading::One).await?;
     let order = own_order(&call, &rows, id)?;
     let settings = rows.review_settings()?;
@@ -133,20 +128,15 @@ async fn reviewable(call: Call) -> ApiResult<Reply> {
         }
         products.push(ReviewableProduct { product_id, title: product.title, review });
     }
-    Ok(Reply::json(Success::Ok, &Reviewable { until, products }).read(rows.index(), rows.staleness()))
+    Ok(Json::new(&Reviewable { until, products }).read(&rows))
 }
 
-async fn write(mut call: Call) -> ApiResult<Reply> {
-    let body = call.body().await?;
-    let (order, review) = checked(parse(&body)?, Timestamp::clamped(call.api.shop.wall_ms()))?;
+async fn write(call: Call, sent: SentBody<NewReview>) -> ApiResult<Created<ReviewView>> {
+    let (order, review) = checked(sent.parse()?, Timestamp::clamped(call.api.shop.wall_ms()))?;
     order_of_author(&call, order).await?;
 
-    let operation = DocumentOperation::Create(json_text(&review));
-    let request = DocumentRequest { kind: Review::KIND.number, id: None, if_version: None, operation };
-    let written = call.write_under(call.key_of_content(&body)?, Command::Document(request)).await?;
-
-    let location = format!("{PATH}/{}", DocumentId::<Review>::from(written_document(&written)?.id));
-    Ok(show_written(&call, &written, Success::Created)?.at(location))
+    let written = call.write_under(call.key_of_content(sent.bytes())?, DocumentRequest::create(&review)).await?;
+    Ok(show_written(&call, &written)?.at(documents::location::<Review>(&written, PATH)?))
 }
 
 fn checked(given: NewReview, now: Timestamp) -> ApiResult<(OrderId, Review)> {
@@ -167,7 +157,7 @@ fn checked(given: NewReview, now: Timestamp) -> ApiResult<(OrderId, Review)> {
     ))
 }
 
-async fn upload(call: Call) -> ApiResult<Reply> {
+async fn upload(call: Call) -> ApiResult<Created<OrderPhoto>> {
     let id = order_photos::order_of(&call)?;
     let (rows, order) = order_of_author(&call, id).await?;
     if !rows.review_settings()?.is_open(&order, call.api.shop.wall_ms()) || order.reviewable_skus().is_empty() {

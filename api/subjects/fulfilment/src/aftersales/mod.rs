@@ -46,8 +46,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Stores a photo for a case of an order, scaled down and without metadata. The body is the picture.")
             .reads(&["order_no"])
             .describes(order_photos::parameter)
-            .takes_file()
-            .creates::<order_photos::OrderPhoto>(),
+            .takes_file(),
         Endpoint::write(Method::POST, PATH, "createAftersale", writes::open)
             .needs(Permission::AftersalesWrite)
             .open_to(OpenTo::AlsoOrderToken)

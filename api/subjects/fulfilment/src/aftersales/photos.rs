@@ -7,7 +7,7 @@ use agora_api_base::{
     request::headers::idempotency_key,
     response::{
         problem::{ApiResult, Problem},
-        reply::Reply,
+        typed::Created,
     },
 };
 use agora_api_pictures::order_photos;
@@ -15,7 +15,7 @@ use agora_domain::{FULFILMENT_LEVEL, OrderId, media::MediaFile};
 
 use super::reads::own_orders;
 
-pub async fn upload(call: Call) -> ApiResult<Reply> {
+pub async fn upload(call: Call) -> ApiResult<Created<order_photos::OrderPhoto>> {
     let order = order_photos::order_of(&call)?;
     check_order(&call, order).await?;
     order_photos::upload(call, order, MediaFile::PER_ORDER_MAX).await
