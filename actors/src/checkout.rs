@@ -15,7 +15,7 @@ use std::sync::{
 
 use agora_domain::{
     Account, Change, Claim, Document, Entity, Kind, Order, OrderId, Quota, Rejection, Sku, SkuId,
-    document::CodedRefusal,
+    document::{CodedRefusal, state::UnreadableBody},
     invoices::BillingDetails,
     ledger::Leg,
     people::Requester,
@@ -30,6 +30,7 @@ use tokio::sync::oneshot;
 use crate::{
     grant::{Asker, Grant, HostReply},
     hosts::Hosts,
+    read::ReadView,
     rulebook::RulesGrant,
     together,
 };
@@ -129,6 +130,12 @@ impl From<agora_storage::Error> for Halt {
     }
 }
 
+impl From<UnreadableBody> for Halt {
+    fn from(error: UnreadableBody) -> Self {
+        Self::Undecided(Undecided::Failed(error.to_string()))
+    }
+}
+
 /// How a flow requests grants in one round.
 #[derive(Clone, Copy)]
 pub(crate) struct Round {
@@ -202,6 +209,11 @@ impl Decided {
 impl Checkout<'_> {
     pub(crate) fn asker(&self) -> Asker {
         Asker { reign: self.reign, caller: self.requester.actor }
+    }
+
+    /// Returns the rows as they are applied now, without the transactions in flight.
+    pub(crate) fn view(&self) -> agora_storage::Result<ReadView> {
+        ReadView::of(self.rows.as_ref())
     }
 
     /// Returns the id of a new order. Its number is lost if the order is not placed.

@@ -64,12 +64,7 @@ impl DueWork {
             Self::Documents | Self::Releases | Self::Automations => {
                 schema::load::<Document>(rows, id)?.map(|document| {
                     let operation = DocumentOperation::ProcessDue { at_ms };
-                    Command::Document(DocumentRequest {
-                        kind: document.kind,
-                        id: Some(Uid(id)),
-                        if_version: None,
-                        operation,
-                    })
+                    DocumentRequest::of_kind(document.kind, Some(Uid(id)), operation).into()
                 })
             }
         })
@@ -182,8 +177,7 @@ async fn release_for_agent(leader: &Leader, reign: u64, rows: Vec<DueRow>) -> Ve
 /// Returns `None` if the rows must be tried one by one: one is refused or contended, or they are too large.
 async fn release_together(leader: &Leader, reign: u64, rows: &[DueRow]) -> Option<Attempted> {
     let operation = DocumentOperation::Perform(serde_json::to_string(rows).ok()?);
-    let command =
-        Command::Document(DocumentRequest { kind: Commission::KIND.number, id: None, if_version: None, operation });
+    let command = DocumentRequest::of_kind(Commission::KIND.number, None, operation).into();
     let pending = match leader.propose(reign, None, 0, &Requester::of(Actor::Timer), &command).await {
         Ok(Some(pending)) => pending,
         Ok(None) | Err(WriteError::Internal(_)) => return None,

@@ -205,9 +205,7 @@ mod tests {
     fn only_the_cart_of_a_guest_begins_a_purchase() {
         for (account, stage) in [(None, PurchaseStage::NewCart), (Some(AccountId(Uid(1))), PurchaseStage::Begun)] {
             let cart = Cart::new(account, Timestamp::clamped(0));
-            let operation = DocumentOperation::Create(serde_json::to_string(&cart).unwrap());
-            let request = DocumentRequest { kind: Cart::KIND.number, id: None, if_version: None, operation };
-            assert_eq!(PurchaseStage::of(&Command::Document(request)), Some(stage));
+            assert_eq!(PurchaseStage::of(&DocumentRequest::create(&cart).into()), Some(stage));
         }
     }
 

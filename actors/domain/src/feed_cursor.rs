@@ -4,9 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    document::{
-        AUDIT_LEVEL, DocumentBody, DocumentKind, DocumentOperation, DocumentRequest, ListKey, NoAction, to_json,
-    },
+    document::{AUDIT_LEVEL, DocumentBody, DocumentKind, DocumentRequest, ListKey, NoAction},
     id::Uid,
     people::{AuditTopic, Permission},
 };
@@ -38,8 +36,7 @@ impl FeedCursor {
     /// Returns the request that stores the cursor. With `if_version`, which is 0 for a new one, a
     /// transaction that contains it takes effect only once.
     pub fn put(&self, if_version: Option<u64>) -> DocumentRequest {
-        let operation = DocumentOperation::Put(to_json(self).expect("a cursor has no map"));
-        DocumentRequest { kind: Self::KIND.number, id: Some(Self::id_of(&self.consumer)), if_version, operation }
+        DocumentRequest::put(Self::id_of(&self.consumer), self).if_version(if_version)
     }
 }
 

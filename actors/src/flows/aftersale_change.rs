@@ -17,7 +17,6 @@ use agora_domain::{
 use crate::{
     checkout::{Checkout, Decided, FlowResult},
     flows::{approvals, documents, order_steps::add_step, refund_creation, rule_checks::refuse},
-    read::ReadView,
 };
 
 pub(super) struct CaseChange<'a> {
@@ -61,7 +60,7 @@ impl<'a> CaseChange<'a> {
         if orders.iter().any(|order| !order.reversals().is_empty()) {
             case.flag(CaseFlag::PaymentReversed);
         }
-        let context = ReadView::of(checkout.rows.as_ref())?.case_context(&orders, by, checkout.now_ms)?;
+        let context = checkout.view()?.case_context(&orders, by, checkout.now_ms)?;
         Ok(Self { checkout, id, case, version: Some(version), orders, context })
     }
 
@@ -98,7 +97,7 @@ impl<'a> CaseChange<'a> {
 
     /// Returns the discount of the coupons that the case gives back, as far as it counts towards limits.
     pub(super) fn coupons_minor(&self) -> FlowResult<i64> {
-        let (view, rules) = (ReadView::of(self.checkout.rows.as_ref())?, approvals::rules(self.checkout)?);
+        let (view, rules) = (self.checkout.view()?, approvals::rules(self.checkout)?);
         Ok(view.coupons_of_case_minor(&rules, self.id, &self.case, &self.orders)?)
     }
 
@@ -171,7 +170,7 @@ impl<'a> CaseChange<'a> {
 
     /// The buyer keeps a level while the refund waits, and may have used it since the last step.
     fn review_level(&mut self) -> FlowResult<()> {
-        let (view, rules) = (ReadView::of(self.checkout.rows.as_ref())?, self.checkout.applied_rules()?);
+        let (view, rules) = (self.checkout.view()?, self.checkout.applied_rules()?);
         Ok(view.review_level(&mut self.case, &self.orders, rules.pricing.set())?)
     }
 

@@ -30,7 +30,7 @@ use crate::{
         shipments,
         units::move_units,
     },
-    read::{CaseError, ReadView},
+    read::CaseError,
 };
 
 /// The kind and the sign of the movement for good units, and of that for damaged ones.
@@ -54,8 +54,8 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &AftersaleRequest)
     let mut decided = Decided::nothing(Outcome::Document(id), 0);
     let mut change = CaseChange::begin(checkout, id, &request.by, &mut decided).await?;
     let rules = checkout.applied_rules()?;
-    ReadView::of(checkout.rows.as_ref())?.restore_lower_prices(id, &mut change.case, &change.orders, &rules)?;
-    ReadView::of(checkout.rows.as_ref())?.join_revocation(id, &mut change.case)?;
+    checkout.view()?.restore_lower_prices(id, &mut change.case, &change.orders, &rules)?;
+    checkout.view()?.join_revocation(id, &mut change.case)?;
     change.case.prepare(id, step, &change.orders).map_err(|why| refuse(checkout, why))?;
     if change.case.is_unsettled() && !matches!(step, CaseStep::Reject | CaseStep::Cancel) {
         change.review()?;
@@ -79,7 +79,7 @@ async fn check_grant(
     if case.is_own_approval(step, &request.by) && !rules.may_approve_own_case() {
         return Err(refuse(checkout, own_request("case")));
     }
-    let exchanged_minor = ReadView::of(checkout.rows.as_ref())?.exchanged_minor(case)?;
+    let exchanged_minor = checkout.view()?.exchanged_minor(case)?;
     if let Some(obstacle) = case.obstacle_to_step(step.as_str(), &rules, exchanged_minor) {
         let (detail, details) = (obstacle.detail(), json!({"from": case.status}));
         return Err(refuse(checkout, CodedRefusal::new(RefusalCode::InvalidTransition, detail, &details)));
@@ -122,7 +122,7 @@ async fn open(checkout: &Checkout<'_>, request: &NewCase, by: &str, may_approve:
     let mut decided = Decided::nothing(Outcome::Document(id), 0);
     let orders = hold_orders(checkout, request.order, &mut decided).await?;
     let (case, context) = {
-        let (view, rules) = (ReadView::of(checkout.rows.as_ref())?, checkout.applied_rules()?);
+        let (view, rules) = (checkout.view()?, checkout.applied_rules()?);
         let context = view.case_context(&orders, by, checkout.now_ms)?;
         (view.new_case(id, request, &orders, &rules, &context).map_err(|error| halt(checkout, error))?, context)
     };
@@ -160,7 +160,7 @@ fn takes_back_excepted_goods(change: &CaseChange<'_>) -> FlowResult<bool> {
         return Ok(false);
     }
 
-    let view = ReadView::of(change.checkout.rows.as_ref())?;
+    let view = change.checkout.view()?;
     for line in &change.case.lines {
         if view.has_excepted_goods(&change.orders, line.line_id)? {
             return Ok(true);
@@ -193,7 +193,7 @@ impl CaseChange<'_> {
             CaseStep::Inspect { findings, location } => {
                 check_not_resold(self, &findings)?;
                 let rules = checkout.applied_rules()?;
-                let earlier = ReadView::of(checkout.rows.as_ref())?.restocked_by_cases(&self.orders[0])?;
+                let earlier = checkout.view()?.restocked_by_cases(&self.orders[0])?;
                 let inspected = self.case.inspect(&findings, location, &self.orders[0], &earlier, &rules.policies);
                 inspected.map_err(|why| refuse(checkout, why))?;
                 self.move_restocked(INTO_STOCK, "returned from", decided).await?;
@@ -273,7 +273,7 @@ impl CaseChange<'_> {
             self.enter(CaseStatus::ReplacementReserved, "");
         }
         let rules = self.checkout.applied_rules()?;
-        let address = ReadView::of(self.checkout.rows.as_ref())?.return_address(&rules)?;
+        let address = self.checkout.view()?.return_address(&rules)?;
         // An address that was entered for returns may be in any country.
         let is_own = self.context.settings.return_address.trim().is_empty();
         self.case.return_address = if is_own { rules.own_address_for(&self.orders[0], address) } else { address };
@@ -290,12 +290,9 @@ impl CaseChange<'_> {
     async fn appeal(&mut self, reason: &str, evidence: &[String], decided: &mut Decided) -> FlowResult<()> {
         let checkout = self.checkout;
         let rules = checkout.applied_rules()?;
-        let window =
-            ReadView::of(checkout.rows.as_ref())?.return_window(&self.orders, &rules.checkout, checkout.now_ms)?;
+        let window = checkout.view()?.return_window(&self.orders, &rules.checkout, checkout.now_ms)?;
         window.check(true).map_err(|why| refuse(checkout, why))?;
-        ReadView::of(checkout.rows.as_ref())?
-            .add_evidence(&mut self.case, evidence)
-            .map_err(|error| halt(checkout, error))?;
+        checkout.view()?.add_evidence(&mut self.case, evidence).map_err(|error| halt(checkout, error))?;
         self.case.appeal(reason, &self.context);
         self.set_hold(self.case.hold(self.id), decided).await?;
         self.case.price(self.id, RefundTerms::default(), &self.orders).map_err(|why| refuse(checkout, why))?;
@@ -304,7 +301,7 @@ impl CaseChange<'_> {
 
     /// Adds the flags that other cases and refunds have caused since the case was opened.
     fn review(&mut self) -> FlowResult<()> {
-        let (view, rules) = (ReadView::of(self.checkout.rows.as_ref())?, self.checkout.applied_rules()?);
+        let (view, rules) = (self.checkout.view()?, self.checkout.applied_rules()?);
         Ok(view.review_case(self.id, &mut self.case, &self.orders, rules.pricing.set())?)
     }
 

@@ -4,7 +4,7 @@ use agora_domain::{
     Change, Document, DocumentCommand, Entity, Kind, OrderId, Rejection, Uid,
     annotation::{AnnotatedKind, Annotation, AnnotationChange},
     catalogue::Product,
-    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentOperation, DocumentRequest, RefusalCode},
+    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentRequest, RefusalCode},
     transaction::Outcome,
 };
 use serde_json::json;
@@ -13,10 +13,9 @@ use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt},
     flows::{
         document_grants::{failed, refused},
-        documents::{json_of, release_name, take_name, write_also},
+        documents::{release_name, take_name, write_also},
     },
     ids::claim_id,
-    read::ReadView,
 };
 
 /// The API has checked that the object exists, and such objects are never removed.
@@ -56,12 +55,16 @@ pub(super) fn check_in_batch<'a>(
 ) -> FlowResult<()> {
     let (kind, id) = (change.kind, Uid(0));
     let annotation = Annotation::empty(kind, id).changed(change).map_err(|refusal| Halt::Refuse(refusal.into(), 0))?;
-    let command = DocumentCommand::Request { id, now_ms: checkout.now_ms, request: put(id, 0, &annotation)? };
+    let command = DocumentCommand::Request {
+        id,
+        now_ms: checkout.now_ms,
+        request: DocumentRequest::put(id, &annotation).if_version(0),
+    };
     Document::decide(None, &command).map_err(|refusal| refused(refusal, 0))?;
     let Some(name) = &annotation.external_id else { return Ok(()) };
     let mut same = earlier.filter(|(other, _)| other.external_id == change.external_id);
     let in_batch = same.find_map(|(_, placed)| placed.as_ref().ok().map(|order| order.0));
-    let view = ReadView::of(checkout.rows.as_ref())?;
+    let view = checkout.view()?;
     match in_batch.or(view.by_external_id(kind, name)?) {
         Some(owner) => Err(Halt::Refuse(duplicate(kind, name, owner), view.index())),
         None => Ok(()),
@@ -81,11 +84,6 @@ pub(super) async fn add_in_batch(
     }
 }
 
-fn put(id: Uid, version: u64, annotation: &Annotation) -> FlowResult<DocumentRequest> {
-    let operation = DocumentOperation::Put(json_of(annotation)?);
-    Ok(DocumentRequest { kind: Annotation::KIND.number, id: Some(id), if_version: Some(version), operation })
-}
-
 async fn write(
     checkout: &Checkout<'_>,
     object: Uid,
@@ -93,9 +91,9 @@ async fn write(
     decided: &mut Decided,
 ) -> FlowResult<()> {
     let (kind, id) = (change.kind, change.kind.annotation_id(object));
-    let stored = ReadView::of(checkout.rows.as_ref())?.document::<Annotation>(id.into())?;
+    let stored = checkout.view()?.document::<Annotation>(id.into())?;
     let before: Annotation = match &stored {
-        Some(document) => document.read().map_err(|error| failed(error.to_string()))?,
+        Some(document) => document.read()?,
         None => Annotation::empty(kind, object),
     };
     let after =
@@ -103,7 +101,7 @@ async fn write(
     if stored.is_some() && after == before {
         return Ok(());
     }
-    let request = put(id, stored.map_or(0, |document| document.version), &after)?;
+    let request = DocumentRequest::put(id, &after).if_version(stored.map_or(0, |document| document.version));
     match write_also(checkout, id, &request, decided).await {
         // Another request has changed it since it was read. The next round merges with that change.
         Err(Halt::Refuse(Rejection::Coded(refusal), _)) if refusal.code == RefusalCode::VersionMismatch.as_str() => {
@@ -167,7 +165,7 @@ fn check_product_has(checkout: &Checkout<'_>, id: Uid, name: &str, decided: &Dec
 }
 
 fn product_with(checkout: &Checkout<'_>, name: &str) -> FlowResult<Option<Uid>> {
-    Ok(ReadView::of(checkout.rows.as_ref())?.by_external_id(AnnotatedKind::Product, name)?)
+    Ok(checkout.view()?.by_external_id(AnnotatedKind::Product, name)?)
 }
 
 fn duplicate(kind: AnnotatedKind, name: &str, owner: Uid) -> Rejection {

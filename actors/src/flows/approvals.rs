@@ -21,11 +21,10 @@ use crate::{
         rule_checks::refuse,
         wallets,
     },
-    read::ReadView,
 };
 
 pub(super) fn rules(checkout: &Checkout<'_>) -> FlowResult<ApprovalRules> {
-    Ok(ReadView::of(checkout.rows.as_ref())?.approval_rules(checkout.applied_rules()?.as_ref(), *checkout.requester)?)
+    Ok(checkout.view()?.approval_rules(checkout.applied_rules()?.as_ref(), *checkout.requester)?)
 }
 
 /// Refuses that staff confirm the refund of a cancelled order whose receipt they have recorded.
@@ -33,7 +32,7 @@ pub(super) fn check_order_payout(checkout: &Checkout<'_>, order: OrderId) -> Flo
     if !rules(checkout)?.needs_second_person() {
         return Ok(());
     }
-    let view = ReadView::of(checkout.rows.as_ref())?;
+    let view = checkout.view()?;
     // While the cancellation is in flight, the requester's receipt may be in flight too.
     match view.order(order)?.filter(|order| order.status() == OrderStatus::Refunding) {
         Some(order) if !view.has_recorded_receipt(checkout.requester.actor, &order)? => Ok(()),
@@ -43,14 +42,14 @@ pub(super) fn check_order_payout(checkout: &Checkout<'_>, order: OrderId) -> Flo
 
 /// Refuses that staff confirm a refund of cash or of a transfer that they have recorded.
 pub(super) fn check_refund_payout(checkout: &Checkout<'_>, id: Uid, refund: &Refund) -> FlowResult<()> {
-    let is_own = ReadView::of(checkout.rows.as_ref())?.is_own_receipt(&rules(checkout)?, id, refund)?;
+    let is_own = checkout.view()?.is_own_receipt(&rules(checkout)?, id, refund)?;
     if is_own { Err(refuse(checkout, own_receipt())) } else { Ok(()) }
 }
 
 /// Refuses that staff pay out a won dispute above the limit after they have refunded the order's units.
 /// While the dispute was lost, their refund had no money and needed no approval.
 pub(super) fn check_won_payout(checkout: &Checkout<'_>, id: Uid) -> FlowResult<()> {
-    let (view, rules) = (ReadView::of(checkout.rows.as_ref())?, rules(checkout)?);
+    let (view, rules) = (checkout.view()?, rules(checkout)?);
     let Some(name) = rules.supervised_name() else { return Ok(()) };
     let is_won = |refund: &Refund| {
         matches!(refund.cause, RefundCause::Chargeback | RefundCause::Surplus)
@@ -112,7 +111,7 @@ pub(super) async fn adjust_wallet(
         return Err(refuse(checkout, Rejection::AccountNotFound(account)));
     }
     if amount.minor > 0 {
-        let view = ReadView::of(checkout.rows.as_ref())?;
+        let view = checkout.view()?;
         if let Some(customer) = view.content::<Customer>(account.0)? {
             customer.check_wallet_credit(view.is_set_up()?).map_err(|why| refuse(checkout, why))?;
         }

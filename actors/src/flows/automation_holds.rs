@@ -12,7 +12,6 @@ use serde_json::json;
 use crate::{
     checkout::{Checkout, Decided, FlowResult},
     flows::{document_grants::use_document, documents::perform, order_steps::add_step, rule_checks::refuse},
-    read::ReadView,
 };
 
 pub(super) enum HoldClaim {
@@ -93,7 +92,7 @@ fn held_since(order: &Order) -> u64 {
 }
 
 fn is_hold_needed(checkout: &Checkout<'_>, order: &Order) -> FlowResult<bool> {
-    let view = ReadView::of(checkout.rows.as_ref())?;
+    let view = checkout.view()?;
     let first = order.adds_to().map_or(Ok(None), |id| view.order(id))?;
     Ok(!order.reversals().is_empty()
         || !view.stopping_revocations(order.id)?.is_empty()
@@ -101,5 +100,5 @@ fn is_hold_needed(checkout: &Checkout<'_>, order: &Order) -> FlowResult<bool> {
 }
 
 fn runs_of(checkout: &Checkout<'_>, order: &Order) -> FlowResult<Vec<(Uid, AutomationRun)>> {
-    Ok(ReadView::of(checkout.rows.as_ref())?.automation_runs(order.id)?)
+    Ok(checkout.view()?.automation_runs(order.id)?)
 }

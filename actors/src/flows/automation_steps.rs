@@ -62,7 +62,7 @@ pub(super) fn verdict(
     condition: Option<&str>,
     order: &Order,
 ) -> FlowResult<ConditionVerdict> {
-    let view = ReadView::of(checkout.rows.as_ref())?;
+    let view = checkout.view()?;
     let rules = checkout.applied_rules()?;
     Ok(Supply::of_view(&view, &rules, |supply| supply.verdict_of(automation, condition, order, checkout.now_ms))?)
 }
@@ -204,6 +204,6 @@ impl AutomationRunner<'_> {
     }
 
     fn view(&self) -> FlowResult<ReadView> {
-        Ok(ReadView::of(self.checkout.rows.as_ref())?)
+        Ok(self.checkout.view()?)
     }
 }

@@ -20,12 +20,10 @@ use crate::{
     conditions::VariableGroup,
     flows::{
         automation_steps::{AutomationRunner, RunFailure, verdict},
-        document_grants::failed,
         documents, gift_card_sales,
         order_steps::{add_step, changed_order, placed_order},
     },
     quote::ConditionVerdict,
-    read::ReadView,
     rulebook::RulesGrant,
 };
 
@@ -105,7 +103,7 @@ fn next_runner<'a>(
             }
         };
 
-        let view = ReadView::of(checkout.rows.as_ref())?;
+        let view = checkout.view()?;
         if before.is_none() || view.automation_runs(order.id)?.iter().all(|(_, run)| run.automation_id.uid() != *id) {
             return Ok(Some(AutomationRunner {
                 checkout,
@@ -124,11 +122,11 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &DocumentRequest) 
     let (Some(id), &DocumentOperation::ProcessDue { at_ms }) = (request.id, &request.operation) else {
         return documents::request(checkout, request).await;
     };
-    let stored = ReadView::of(checkout.rows.as_ref())?.document::<AutomationRun>(id.into())?;
+    let stored = checkout.view()?.document::<AutomationRun>(id.into())?;
     let Some(stored) = stored.filter(|stored| stored.due.is_some_and(|due| due.at_ms == at_ms)) else {
         return Err(Halt::Refuse(CodedRefusal::not_found(AutomationRun::KIND.name, &id.to_string()).into(), 0));
     };
-    let waiting = stored.read::<AutomationRun>().map_err(|error| failed(error.to_string()))?;
+    let waiting = stored.read::<AutomationRun>()?;
 
     // A refused step may have added a part of its effects, so a second attempt ends before it.
     let mut failure = None;
@@ -184,7 +182,7 @@ fn automation_to_continue(
     run: &AutomationRun,
     order: &Order,
 ) -> FlowResult<Result<Arc<Automation>, AutomationRunReason>> {
-    let buyer = ReadView::of(checkout.rows.as_ref())?.content::<Customer>(order.account.0)?;
+    let buyer = checkout.view()?.content::<Customer>(order.account.0)?;
     if buyer.is_some_and(|buyer| buyer.erased_at.is_some()) {
         return Ok(Err(AutomationRunReason::BuyerErased));
     }

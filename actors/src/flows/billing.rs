@@ -11,7 +11,6 @@ use agora_domain::{
 use crate::{
     checkout::{Checkout, Decided, FlowResult},
     flows::documents::write_also,
-    read::ReadView,
 };
 
 /// An addition is taxed like the order that it `adds_to`, so it has the same evidence.
@@ -26,8 +25,8 @@ pub(super) async fn store(
 
     let Some(vat_id) = &details.vat_id else { return Ok(()) };
     let latest = match adds_to {
-        Some(first) => ReadView::of(checkout.rows.as_ref())?.order_vat_check(first)?,
-        None => ReadView::of(checkout.rows.as_ref())?.latest_vat_check(vat_id)?,
+        Some(first) => checkout.view()?.order_vat_check(first)?,
+        None => checkout.view()?.latest_vat_check(vat_id)?,
     };
     let Some(mut check) = latest else { return Ok(()) };
 

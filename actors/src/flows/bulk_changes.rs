@@ -18,12 +18,11 @@ use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt},
     flows::{
         document_grants::failed,
-        documents::{self, json_of, perform_on, read},
+        documents::{self, perform_on, read},
         products,
         rule_checks::refuse,
         sales::write_sales,
     },
-    read::ReadView,
 };
 
 /// Maximum number of products in one step. The largest ones fit into one log entry.
@@ -83,11 +82,11 @@ fn next_products(checkout: &Checkout<'_>, bulk: &BulkChange) -> FlowResult<Vec<U
     if bulk.status != BulkStatus::Running || bulk.total == 0 {
         return Ok(Vec::new());
     }
-    let view = ReadView::of(checkout.rows.as_ref())?;
+    let view = checkout.view()?;
     let owner: Uid = bulk.parts.parse().map_err(|_| failed("a bulk change has no selection".to_owned()))?;
     for id in view.document_ids::<ImportPart>(ImportPart::of(owner), None, false) {
         let Some(document) = view.document(id?)? else { continue };
-        let part: ImportPart = document.read().map_err(|error| failed(error.to_string()))?;
+        let part: ImportPart = document.read()?;
         if part.number == bulk.next_part() {
             return Ok(bulk.remaining(&part).take(STEP_PRODUCTS_MAX).collect());
         }
@@ -107,7 +106,7 @@ async fn change_product(
         Err(Halt::Refuse(..)) => return Ok(ProductResult::Unchanged),
         found => found?,
     };
-    let skus = ReadView::of(checkout.rows.as_ref())?.skus_of(&product)?;
+    let skus = checkout.view()?.skus_of(&product)?;
     let failure = |refusal| Ok(ProductResult::Failed(BulkFailure::new(id, product.title.clone(), refusal)));
     let rules = checkout.applied_rules()?;
     let fields = match bulk.change.plan(&product, &skus, rules.pricing.set(), checkout.now_ms) {
@@ -115,8 +114,7 @@ async fn change_product(
         Ok(fields) => fields,
         Err(refusal) => return failure(refusal),
     };
-    let operation = DocumentOperation::Patch(json_of(&fields)?);
-    let request = DocumentRequest { kind: Product::KIND.number, id: Some(id), if_version: Some(version), operation };
+    let request = DocumentRequest::patch::<Product>(id, &fields).if_version(version);
     let (decided, sales) = match products::change(checkout, &request, Ok(fields), holds_skus).await {
         Err(Halt::Refuse(Rejection::Coded(refusal), _)) if refusal.code == RefusalCode::VersionMismatch.as_str() => {
             return Err(Halt::NotNow(Kind::Document, id.0));

@@ -7,7 +7,7 @@ use agora_domain::{
         BuyerRequest, Cart, CartAction, CartLine, CartStatus, Customer, CustomerAction, ExceptionConsent,
         MovedCustomer, NewGuest, PasswordReset, ProvenIdentity, Registrant, Registration, SeenPrice,
     },
-    document::{CodedRefusal, DocumentBody, DocumentId, DocumentOperation, DocumentRequest, RefusalCode},
+    document::{CodedRefusal, DocumentBody, DocumentId, DocumentRequest, RefusalCode},
     id::PrefixedId,
     privacy::Redaction,
     purchase::{NamedAgent, Purchase},
@@ -19,12 +19,11 @@ use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt},
     flows::{
         document_grants::{failed, use_document},
-        documents::{self, create, json_of, perform, perform_on},
+        documents::{self, create, perform, perform_on},
         purchase::place_after,
     },
     ids::claim_id,
     quote::{CartQuote, OwnChanges, QuoteOptions, Supply},
-    read::ReadView,
 };
 
 pub(super) async fn request(checkout: &Checkout<'_>, request: &BuyerRequest) -> FlowResult<Decided> {
@@ -62,17 +61,13 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &BuyerRequest) -> 
             sign_up(checkout, name, identities, Some(email)).await
         }
         BuyerRequest::Rewrite { version, record, rewrite } => {
-            let (kind, operation) = (Redaction::KIND, DocumentOperation::Put(json_of(&**record)?));
-            let put =
-                DocumentRequest { kind: kind.number, id: Some(kind.only_id()), if_version: Some(*version), operation };
+            let put = DocumentRequest::put::<Redaction>(Redaction::KIND.only_id(), record).if_version(*version);
             Ok(Decided { outcome: Outcome::Rewritten(rewrite.clone()), ..documents::request(checkout, &put).await? })
         }
         &BuyerRequest::SetCartLine { cart, sku_id, quantity, now_ms } => {
             let price = line_price(checkout, cart, sku_id, quantity, now_ms)?;
-            let operation =
-                DocumentOperation::Perform(json_of(&(CartAction::SetLine { sku_id, quantity, price }, now_ms))?);
-            let change = DocumentRequest { kind: Cart::KIND.number, id: Some(cart), if_version: None, operation };
-            documents::request(checkout, &change).await
+            let action = (CartAction::SetLine { sku_id, quantity, price }, now_ms);
+            documents::request(checkout, &DocumentRequest::perform::<Cart>(cart, &action)).await
         }
         BuyerRequest::MergeCarts { from, into } => merge(checkout, *from, *into).await,
         BuyerRequest::CheckOut { cart, version, purchase } => {
@@ -117,7 +112,7 @@ fn entered_by_shop(
 
 /// Checks that an agent can be a parent or a referrer.
 pub(super) fn check_approved(checkout: &Checkout<'_>, id: DocumentId<Agent>) -> FlowResult<()> {
-    let rows = ReadView::of(checkout.rows.as_ref())?;
+    let rows = checkout.view()?;
     let refusal = match rows.content::<Agent>(id.uid())? {
         Some(agent) if agent.is_approved() => return Ok(()),
         Some(_) => {
@@ -155,7 +150,7 @@ fn line_price(
     quantity: u32,
     now_ms: i64,
 ) -> FlowResult<Option<SeenPrice>> {
-    let view = ReadView::of(checkout.rows.as_ref())?;
+    let view = checkout.view()?;
     let Some((mut cart, sku)) = view.content::<Cart>(cart)?.zip(view.sku(sku_id)?) else { return Ok(None) };
     if !view.is_for_sale(&sku, true)? {
         return Ok(None);
@@ -164,7 +159,7 @@ fn line_price(
     cart.set_line(line.clone());
 
     let rules = checkout.applied_rules()?;
-    let item = |sku| checkout.hosts.items.get(checkout.reign, sku, || ReadView::of(checkout.rows.as_ref()));
+    let item = |sku| checkout.hosts.items.get(checkout.reign, sku, || checkout.view());
     let options = QuoteOptions { now_ms, simulation: None, for_visitor: true };
     let priced = CartQuote::new(&Supply::new(&view, &rules, &OwnChanges::default(), &item), &cart, &options)?;
     Ok(Some(priced.unit_price(&line).unwrap_or(sku.terms.price).into()))
@@ -228,7 +223,7 @@ async fn guest_account(
     own: &mut OwnChanges,
     decided: &mut Decided,
 ) -> FlowResult<AccountId> {
-    let known = ReadView::of(checkout.rows.as_ref())?.guest_with(&guest.email)?;
+    let known = checkout.view()?.guest_with(&guest.email)?;
     if let Some(account) = known {
         return Ok(account);
     }
@@ -259,14 +254,14 @@ struct CartInvitation {
 /// Returns `None` if the code is no longer valid, or if the buyer has a referrer. Neither
 /// prevents the order.
 fn invitation(checkout: &Checkout<'_>, code: &str, buyer: AccountId) -> FlowResult<Option<CartInvitation>> {
-    let view = ReadView::of(checkout.rows.as_ref())?;
+    let view = checkout.view()?;
     let Some((agent, _)) = view.agent_by_invite_code(code)? else {
         return Ok(None);
     };
     let Some(document) = view.document::<Customer>(buyer.0.into())? else {
         return Ok(Some(CartInvitation { agent, binds: None }));
     };
-    let customer: Customer = document.read().map_err(|error| failed(error.to_string()))?;
+    let customer: Customer = document.read()?;
     let binds = (!customer.is_guest() && customer.agent_id.is_none()).then_some((buyer, document.version));
     Ok(customer.referrer_id.is_none().then_some(CartInvitation { agent, binds }))
 }
@@ -282,7 +277,7 @@ struct HeldCart {
 async fn hold(checkout: &Checkout<'_>, id: Uid, decided: &mut Decided) -> FlowResult<HeldCart> {
     let grant = use_document(checkout, Cart::KIND.number, id).await?;
     let document = grant.terms.as_ref().ok_or_else(|| failed(format!("cart {id} was granted without its content")))?;
-    let cart = document.read().map_err(|error| failed(error.to_string()))?;
+    let cart = document.read()?;
     let held = HeldCart { cart, version: document.version, index: document.index };
     decided.grants.documents.push(grant);
     Ok(held)

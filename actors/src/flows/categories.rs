@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, sync::Arc};
 use agora_domain::{
     Change, SkuEvent, SkuId, Uid,
     catalogue::{PriceList, Product, RequestedSku, SkuOfVariant, Translation, VariantSale},
-    document::{DocumentBody, DocumentList, DocumentOperation, DocumentRequest},
+    document::{DocumentBody, DocumentList, DocumentRequest},
     id::PrefixedId,
 };
 
@@ -17,7 +17,6 @@ use crate::{
         document_grants::{again_if_refused, failed},
         documents,
     },
-    read::ReadView,
 };
 
 /// Maximum size of the products that change together with a price list: half of the largest transaction. A job saves
@@ -38,7 +37,7 @@ pub(super) fn set_matches(
     });
     let prices = VariantPrices { own: own.collect(), sales, lists: None };
 
-    let rows = ReadView::of(checkout.rows.as_ref())?;
+    let rows = checkout.view()?;
     let rules = checkout.applied_rules()?;
     CategoryConditions::read(&rows, &rules, checkout.now_ms)?.update(id, product, &prices)?;
     Ok(())
@@ -54,7 +53,7 @@ pub(super) async fn follow_prices(checkout: &Checkout<'_>, decided: &mut Decided
 }
 
 fn rematched_products(checkout: &Checkout<'_>, decided: &Decided) -> FlowResult<Vec<(Uid, DocumentRequest)>> {
-    let rows = ReadView::of(checkout.rows.as_ref())?;
+    let rows = checkout.view()?;
     let rules = checkout.applied_rules()?;
     let conditions = CategoryConditions::read(&rows, &rules, checkout.now_ms)?;
     if !conditions.reads_prices() {
@@ -93,19 +92,18 @@ fn rematched_products(checkout: &Checkout<'_>, decided: &Decided) -> FlowResult<
     let mut bytes = 0;
     for id in ids {
         let Some(document) = rows.document_of_kind(kind, id)? else { continue };
-        let mut product = document.read::<Product>().map_err(|error| failed(error.to_string()))?;
+        let mut product = document.read::<Product>()?;
         let is_outdated = conditions.update(id, &mut product, &prices)?;
         if !is_outdated || product.check_size(checkout.journal.feature_level()).is_err() {
             continue;
         }
 
-        let body = documents::json_of(&product)?;
-        bytes += body.len();
+        let request = DocumentRequest::put(id, &product).if_version(document.version);
+        bytes += request.json_bytes();
         if bytes > REMATCHED_BYTES_MAX {
             break;
         }
-        let operation = DocumentOperation::Put(body);
-        requests.push((id, DocumentRequest { kind, id: Some(id), if_version: Some(document.version), operation }));
+        requests.push((id, request));
     }
     Ok(requests)
 }
@@ -116,12 +114,12 @@ pub(super) async fn remove(checkout: &Checkout<'_>, request: &DocumentRequest) -
     let Some(category) = request.id else { return Ok(decided) };
     let (kind, outcome) = (Translation::KIND.number, decided.outcome.clone());
     let ids = {
-        let view = checkout.rows.view().map_err(|error| failed(error.to_string()))?;
+        let view = checkout.rows.view()?;
         let list = DocumentList { kind, key: Translation::of_category(category) };
         documents_in(view.as_ref(), list, None).collect::<Result<Vec<_>, _>>()
     };
     for id in ids.map_err(|error| failed(error.to_string()))? {
-        let removal = DocumentRequest { kind, id: Some(id), if_version: None, operation: DocumentOperation::Remove };
+        let removal = DocumentRequest::remove::<Translation>(id);
         documents::write_also(checkout, id, &removal, &mut decided).await.map_err(|halt| again_if_refused(halt, id))?;
     }
     decided.outcome = outcome;

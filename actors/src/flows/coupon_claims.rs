@@ -59,7 +59,7 @@ pub(super) async fn claim_again(
     order: OrderId,
     decided: &mut Decided,
 ) -> FlowResult<()> {
-    let coupon = ReadView::of(checkout.rows.as_ref())?.content::<Coupon>(id)?;
+    let coupon = checkout.view()?.content::<Coupon>(id)?;
     let Some(Coupon { status: CouponStatus::Released, batch_id, customer_id: Some(owner), code, .. }) = coupon else {
         return Ok(());
     };

@@ -20,13 +20,12 @@ use crate::{
     checkout::{Checkout, Decided, FlowResult},
     flows::{
         approvals,
-        document_grants::{again_if_refused, failed},
+        document_grants::again_if_refused,
         documents::{create, perform, perform_on},
         quotas::change_quota,
         rule_checks::{check_customer, check_room, find_rule, refuse},
     },
     quote::coupons_in_batch,
-    read::ReadView,
     rules::ShopRules,
 };
 
@@ -43,7 +42,7 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &CouponRequest) ->
 
 async fn create_batch(checkout: &Checkout<'_>, content: &str, seed: &CodeSeed) -> FlowResult<Decided> {
     let id = checkout.ids.next(checkout.now_ms, checkout.reign);
-    let batch: CouponBatch = parse_body(id, content).map_err(|error| failed(error.to_string()))?;
+    let batch: CouponBatch = parse_body(id, content)?;
     let mut decided = Decided::nothing(Outcome::Document(id), 0);
     decided.grants.rules = Some(checkout.change_rules().await?);
     let rules = checkout.applied_rules()?;
@@ -140,7 +139,7 @@ pub(super) async fn add_reward(
     }
 
     // A regular buyer who has reached the limit is no task for staff. The claim checks the quotas again.
-    let owned = ReadView::of(checkout.rows.as_ref())?.quota_used(QuotaKey::CustomerUses(batch_id, customer))?;
+    let owned = checkout.view()?.quota_used(QuotaKey::CustomerUses(batch_id, customer))?;
     if batch.per_customer_max.is_some_and(|limit| owned >= limit) {
         return Ok(Err(AutomationRunReason::CouponLimit));
     }
@@ -153,10 +152,10 @@ fn unearned_reward(
     customer: AccountId,
     given: &[Uid],
 ) -> FlowResult<Option<(Document, CouponStatus)>> {
-    let view = ReadView::of(checkout.rows.as_ref())?;
+    let view = checkout.view()?;
     for id in coupons_in_batch(&view, customer, batch)?.into_iter().filter(|id| !given.contains(id)) {
         let Some(stored) = view.document::<Coupon>(id.into())? else { continue };
-        let coupon = stored.read::<Coupon>().map_err(|error| failed(error.to_string()))?;
+        let coupon = stored.read::<Coupon>()?;
         if coupon.status != CouponStatus::Revoked && view.is_unearned(&coupon)? {
             return Ok(Some((stored, coupon.status)));
         }
@@ -182,7 +181,7 @@ async fn add_claim(
         && batch.total_max.is_some();
     for QuotaUse { quota, amount, limit } in batch.claim_uses(id, customer) {
         if deferred && quota == QuotaKey::Uses(id) {
-            if ReadView::of(checkout.rows.as_ref())?.quota_used(quota)? >= limit {
+            if checkout.view()?.quota_used(quota)? >= limit {
                 return Err(refused(RejectionReason::UsesExhausted));
             }
             continue;
@@ -206,7 +205,7 @@ async fn add_claim(
 async fn revoke(checkout: &Checkout<'_>, id: Uid, reason: &str) -> FlowResult<Decided> {
     // An action does not know the time.
     let rules = checkout.applied_rules()?;
-    let coupon = ReadView::of(checkout.rows.as_ref())?.content::<Coupon>(id)?.map(|coupon| rules.extended(coupon));
+    let coupon = checkout.view()?.content::<Coupon>(id)?.map(|coupon| rules.extended(coupon));
     if let Some(coupon) = coupon.filter(|coupon| coupon.status_at(checkout.now_ms) == CouponStatus::Expired) {
         return Err(refuse(checkout, Coupon::unavailable(&coupon.code, RejectionReason::Ended)));
     }

@@ -6,7 +6,7 @@ use agora_domain::{
     Rejection, SkuCommand, SkuId, Uid,
     catalogue::{PRODUCT_SKUS, Product},
     claim::SKU_CODES,
-    document::{CodedRefusal, DocumentOperation, DocumentRequest},
+    document::{CodedRefusal, DocumentRequest},
     id::PrefixedId,
     transaction::Outcome,
 };
@@ -16,19 +16,18 @@ use crate::{
     flows::{
         annotations::index_product,
         document_grants::{failed, journal_applied},
-        documents::{begin_with, release_name},
+        documents::{begin, release_name},
         products::{change_terms, check_not_awaited},
         rule_checks::refuse,
     },
-    read::ReadView,
 };
 
 /// Removes a product with the SKUs that were created for it. Older ones are without a product again.
 pub(super) async fn product(checkout: &Checkout<'_>, request: &DocumentRequest) -> FlowResult<Decided> {
     let id = request.id.ok_or_else(|| failed("a removal names no product".to_owned()))?;
     let (product, mut decided) =
-        begin_with::<Product>(checkout, id, request.if_version, DocumentOperation::Remove).await?;
-    let skus = ReadView::of(checkout.rows.as_ref())?.skus_of(&product)?;
+        begin::<Product>(checkout, &DocumentRequest::remove::<Product>(id).if_version(request.if_version)).await?;
+    let skus = checkout.view()?.skus_of(&product)?;
 
     let mut commands = Vec::new();
     let mut discarded = Vec::new();
@@ -77,7 +76,7 @@ async fn release_codes(
 }
 
 fn unused_code(checkout: &Checkout<'_>, id: SkuId, product: Option<Uid>) -> FlowResult<String> {
-    let view = ReadView::of(checkout.rows.as_ref())?;
+    let view = checkout.view()?;
     let sku = view.sku(id)?.ok_or_else(|| refuse(checkout, Rejection::SkusNotFound(vec![id])))?;
 
     let is_ordered = sku.reserved_units > 0 || sku.shipped_units > 0;

@@ -13,12 +13,11 @@ use agora_domain::{
     Change, ClaimCommand, ClaimId, Document, DocumentCommand, DocumentEvent, Entity, Kind, Rejection, Uid,
     claim::ClaimRefusal,
     document::{
-        CodedRefusal, DocumentBody, DocumentList, DocumentOperation, DocumentRequest, DocumentRules, ListKey,
-        ListLimit, kinds::DocumentLinks, state::parse_body,
+        CodedRefusal, DocumentBody, DocumentList, DocumentRequest, DocumentRules, ListKey, ListLimit,
+        kinds::DocumentLinks, state::parse_body,
     },
     transaction::Outcome,
 };
-use serde::Serialize;
 
 use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt, granted},
@@ -85,14 +84,7 @@ pub(super) async fn perform<T: DocumentBody>(
     action: &T::Action,
     decided: &mut Decided,
 ) -> FlowResult<()> {
-    let operation = DocumentOperation::Perform(json_of(action)?);
-    write_also(
-        checkout,
-        id,
-        &DocumentRequest { kind: T::KIND.number, id: Some(id), if_version: None, operation },
-        decided,
-    )
-    .await
+    write_also(checkout, id, &DocumentRequest::perform::<T>(id, action), decided).await
 }
 
 /// Returns a document without changes in flight, and its version. Keeps no grant.
@@ -103,7 +95,7 @@ pub(super) async fn read<T: DocumentBody>(checkout: &Checkout<'_>, id: Uid) -> F
 fn content_of<T: DocumentBody>(grant: &Grant<Document>) -> FlowResult<(T, u64)> {
     let missing = || failed(format!("{} {} has no content", T::KIND.name, Uid(grant.id)));
     let document = grant.terms.as_ref().ok_or_else(missing)?;
-    Ok((document.read().map_err(|error| failed(error.to_string()))?, document.version))
+    Ok((document.read()?, document.version))
 }
 
 /// Adds an action that `version` of a document is known to accept. If the document has changed
@@ -115,21 +107,27 @@ pub(super) async fn perform_on<T: DocumentBody>(
     action: &T::Action,
     decided: &mut Decided,
 ) -> FlowResult<()> {
-    let operation = DocumentOperation::Perform(json_of(action)?);
-    let request = DocumentRequest { kind: T::KIND.number, id: Some(id), if_version: Some(version), operation };
+    let request = DocumentRequest::perform::<T>(id, action).if_version(version);
     write_also(checkout, id, &request, decided).await.map_err(|halt| again_if_refused(halt, id))
 }
 
-/// Begins a transaction with the change of an existing document. Also returns its previous content,
+/// Begins a transaction with an action of an existing document. Also returns its previous content,
 /// from which the caller derives the other changes.
 pub(super) async fn begin_with<T: DocumentBody>(
     checkout: &Checkout<'_>,
     id: Uid,
     if_version: Option<u64>,
-    operation: DocumentOperation,
+    action: &T::Action,
 ) -> FlowResult<(T, Decided)> {
-    let change = DocumentRequest { kind: T::KIND.number, id: Some(id), if_version, operation };
-    let decided = request(checkout, &change).await?;
+    begin(checkout, &DocumentRequest::perform::<T>(id, action).if_version(if_version)).await
+}
+
+/// Begins a transaction like [`begin_with`], with any change of an existing document.
+pub(super) async fn begin<T: DocumentBody>(
+    checkout: &Checkout<'_>,
+    change: &DocumentRequest,
+) -> FlowResult<(T, Decided)> {
+    let decided = request(checkout, change).await?;
     Ok((content_of(&decided.grants.documents[0])?.0, decided))
 }
 
@@ -140,18 +138,14 @@ pub(super) async fn create<T: DocumentBody>(
     body: &T,
     decided: &mut Decided,
 ) -> FlowResult<()> {
-    let operation = DocumentOperation::Create(json_of(body)?);
-    write_also(checkout, id, &DocumentRequest { kind: T::KIND.number, id: None, if_version: None, operation }, decided)
-        .await
+    write_also(checkout, id, &DocumentRequest::create(body), decided).await
 }
 
 /// Returns id and new content, if the transaction ends by writing a document of kind `T`.
 pub(super) fn written<T: DocumentBody>(decided: &Decided) -> FlowResult<Option<(Uid, T)>> {
     let Some(Change::Document(id, event)) = decided.changes.last() else { return Ok(None) };
     match event.as_ref() {
-        DocumentEvent::Written { kind, body, .. } if *kind == T::KIND.number => {
-            Ok(Some((*id, parse_body(*id, body).map_err(|error| failed(error.to_string()))?)))
-        }
+        DocumentEvent::Written { kind, body, .. } if *kind == T::KIND.number => Ok(Some((*id, parse_body(*id, body)?))),
         _ => Ok(None),
     }
 }
@@ -164,14 +158,10 @@ pub(super) fn all_written<T: DocumentBody>(decided: &Decided) -> FlowResult<Vec<
             && let DocumentEvent::Written { kind, body, .. } = event.as_ref()
             && *kind == T::KIND.number
         {
-            found.push((*id, parse_body(*id, body).map_err(|error| failed(error.to_string()))?));
+            found.push((*id, parse_body(*id, body)?));
         }
     }
     Ok(found)
-}
-
-pub(super) fn json_of(value: &impl Serialize) -> FlowResult<String> {
-    agora_domain::document::to_json(value).map_err(|error| failed(error.to_string()))
 }
 
 async fn change_document(
@@ -349,7 +339,7 @@ async fn check_unused(checkout: &Checkout<'_>, rules: &DocumentRules, id: Uid) -
     }
     // This is no wait for an entity: whatever is in the journal does not depend on any grant.
     journal_applied(checkout).await?;
-    let view = checkout.rows.view().map_err(|error| failed(error.to_string()))?;
+    let view = checkout.rows.view()?;
     for list in lists {
         let Some(user) = documents_in(view.as_ref(), list, None).next() else { continue };
         let user = user.map_err(|error| failed(error.to_string()))?;

@@ -21,7 +21,6 @@ use crate::{
         rule_checks::refuse,
     },
     quote::ValueFault,
-    read::ReadView,
 };
 
 pub(super) async fn correct_values(
@@ -30,7 +29,7 @@ pub(super) async fn correct_values(
     mut correction: Box<FieldCorrection>,
 ) -> FlowResult<Decided> {
     // A value that is added after the shipment takes no right of withdrawal away.
-    let is_shipped = ReadView::of(checkout.rows.as_ref())?.order(id)?.is_some_and(|order| order.was_shipped());
+    let is_shipped = checkout.view()?.order(id)?.is_some_and(|order| order.was_shipped());
     for entry in &mut correction.set {
         entry.personalises &= !is_shipped;
     }
@@ -64,7 +63,7 @@ fn unpaid_surcharge(checkout: &Checkout<'_>, step: &OrderStep, position: usize) 
     let rules = checkout.applied_rules()?;
     let line = &step.after.lines[position];
     let currency = step.after.total.currency;
-    let goods = ReadView::of(checkout.rows.as_ref())?.goods_facts(line.sku)?;
+    let goods = checkout.view()?.goods_facts(line.sku)?;
     let reject = |fault: ValueFault| refuse(checkout, fault.refusal(Some((position, line.sku))));
 
     let old_values = values_of(step.before.line_fields(position));

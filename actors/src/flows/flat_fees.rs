@@ -2,7 +2,7 @@
 
 use agora_domain::{
     Currency, Uid,
-    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    document::{DocumentBody, DocumentRequest},
     pricing::{RuleSet, RuleStatus, ShippingMethod, ShippingTemplate, TaxSettings},
     shop::FlatFee,
     transaction::Outcome,
@@ -83,9 +83,7 @@ async fn put<T: DocumentBody>(
     decided: &mut Decided,
 ) -> FlowResult<Uid> {
     if let Some(id) = id {
-        let operation = DocumentOperation::Put(documents::json_of(rule)?);
-        let request = DocumentRequest { kind: T::KIND.number, id: Some(id), if_version: None, operation };
-        documents::write_also(checkout, id, &request, decided).await?;
+        documents::write_also(checkout, id, &DocumentRequest::put(id, rule), decided).await?;
         return Ok(id);
     }
     check_room(checkout, checkout.applied_rules()?.as_ref(), T::KIND.number)?;

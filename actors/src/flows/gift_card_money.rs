@@ -15,7 +15,7 @@ use serde_json::json;
 use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt},
     flows::{documents, rule_checks::refuse, wallets::change_account},
-    read::{ReadView, StoredGiftCard},
+    read::StoredGiftCard,
 };
 
 /// Minimum time for which a card is valid after a refund to it, in milliseconds.
@@ -89,7 +89,7 @@ pub(super) async fn settle(
 
 /// An order that was never paid extends only a card that has expired in the meantime.
 async fn extend_validity(checkout: &Checkout<'_>, id: Uid, order: &Order, decided: &mut Decided) -> FlowResult<()> {
-    let card = ReadView::of(checkout.rows.as_ref())?.content::<GiftCard>(id)?;
+    let card = checkout.view()?.content::<GiftCard>(id)?;
     let needed_ms = if order.is_paid() { REFUND_VALID_MS } else { 0 };
     let is_extended = decided.changes.iter().any(|change| matches!(change, Change::Document(one, _) if *one == id));
     if is_extended || !card.is_some_and(|card| card.is_expired(checkout.now_ms + needed_ms)) {
@@ -115,7 +115,7 @@ pub(super) fn plan_revocations(
     order: &Order,
     line_id: u32,
 ) -> FlowResult<(Vec<CardRevocation>, i64)> {
-    let mut cards = ReadView::of(checkout.rows.as_ref())?.gift_cards_of(order.id)?;
+    let mut cards = checkout.view()?.gift_cards_of(order.id)?;
     cards.retain(|stored| stored.card.line_id == Some(line_id));
     cards.sort_by_key(|stored| Reverse((stored.balance.minor, stored.id)));
 

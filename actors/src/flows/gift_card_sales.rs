@@ -21,7 +21,6 @@ use crate::{
         gift_card_money::{CardRevocation, adjust, again_if_spent, check_unspent, create, plan_revocations},
         order_steps::{add_step, agreed_settings, changed_order},
     },
-    read::ReadView,
 };
 
 /// Returns the earlier state of the changed orders that sell cards. Reads no rows.
@@ -86,7 +85,7 @@ fn post(
     added_minor: i64,
     decided: &mut Decided,
 ) -> FlowResult<()> {
-    let mut chargebacks = ReadView::of(checkout.rows.as_ref())?.chargebacks(before)?;
+    let mut chargebacks = checkout.view()?.chargebacks(before)?;
     let written = all_written::<Refund>(decided)?.into_iter();
     chargebacks.extend(written.filter(|(_, refund)| refund.cause == RefundCause::Chargeback).map(|(id, _)| id));
     let sold_minor = after.gift_card_sale_minor(&chargebacks) - before.gift_card_sale_minor(&chargebacks);
@@ -106,7 +105,7 @@ fn post(
 /// Whether an automation may still hold or cancel the order, which a shipment would prevent.
 fn awaits_check(checkout: &Checkout<'_>, order: &Order, decided: &Decided) -> FlowResult<bool> {
     let rules = checkout.applied_rules()?;
-    let stored = ReadView::of(checkout.rows.as_ref())?.automation_runs(order.id)?;
+    let stored = checkout.view()?.automation_runs(order.id)?;
     let runs: BTreeMap<_, _> = stored.into_iter().chain(all_written::<AutomationRun>(decided)?).collect();
 
     let waiting = runs.values().filter(|run| run.next_at.is_some());

@@ -21,7 +21,7 @@ use crate::{
         order_steps::{levels_for, move_order},
         rule_checks::refuse,
     },
-    read::{ReadView, StoredGiftCard},
+    read::StoredGiftCard,
 };
 
 pub(super) async fn request(checkout: &Checkout<'_>, request: &DocumentRequest) -> FlowResult<Decided> {
@@ -51,7 +51,7 @@ fn funding(amount: Money) -> Leg {
 
 fn stored(checkout: &Checkout<'_>, id: Uid) -> FlowResult<StoredGiftCard> {
     let missing = || CodedRefusal::not_found(GiftCard::KIND.name, &DocumentId::<GiftCard>::from(id).to_string());
-    ReadView::of(checkout.rows.as_ref())?.gift_card(id)?.ok_or_else(|| refuse(checkout, missing()))
+    checkout.view()?.gift_card(id)?.ok_or_else(|| refuse(checkout, missing()))
 }
 
 async fn issue(checkout: &Checkout<'_>, card: &GiftCard) -> FlowResult<Decided> {
@@ -106,11 +106,11 @@ pub(super) async fn pay(checkout: &Checkout<'_>, order: OrderId, id: Uid) -> Flo
     let now_ms = checkout.now_ms;
     let seen = stored(checkout, id)?;
     let rules = checkout.applied_rules()?;
-    if let Some(obstacle) = ReadView::of(checkout.rows.as_ref())?.gift_card_obstacle(&seen, &rules.checkout, now_ms)? {
+    if let Some(obstacle) = checkout.view()?.gift_card_obstacle(&seen, &rules.checkout, now_ms)? {
         return Err(refuse(checkout, CodedRefusal::from(obstacle)));
     }
 
-    let origin = ReadView::of(checkout.rows.as_ref())?.origin_of_card(&seen.card)?;
+    let origin = checkout.view()?.origin_of_card(&seen.card)?;
     let is_test = origin.is_some_and(|order| order.is_test());
     let balance = usable_balance(checkout, order, seen.balance)?;
     let card = OfferedCard { id, last_characters: seen.card.last_characters.clone(), balance, is_test };
@@ -128,7 +128,7 @@ pub(super) async fn pay(checkout: &Checkout<'_>, order: OrderId, id: Uid) -> Flo
 
 /// Returns as much of a balance as leaves nothing due, or an amount that one of the shop's providers can collect.
 fn usable_balance(checkout: &Checkout<'_>, order: OrderId, balance: Money) -> FlowResult<Money> {
-    let due = ReadView::of(checkout.rows.as_ref())?.order(order)?.and_then(|order| order.amount_due());
+    let due = checkout.view()?.order(order)?.and_then(|order| order.amount_due());
     let Some(due) = due.filter(|due| due.currency == balance.currency && due.minor > balance.minor) else {
         return Ok(balance);
     };

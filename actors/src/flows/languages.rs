@@ -10,7 +10,6 @@ use serde_json::json;
 use crate::{
     checkout::{Checkout, FlowResult},
     flows::rule_checks::refuse,
-    read::ReadView,
 };
 
 /// A language can be removed after the API has checked it. Those that are offered already pass.
@@ -22,7 +21,7 @@ pub(super) fn check_languages_exist<'a>(
         let id = LanguageFile::id_of(language).into();
         if LanguageFile::is_needed_for(language)
             && !checkout.applied_rules()?.languages.all().any(|offered| offered == language)
-            && ReadView::of(checkout.rows.as_ref())?.document::<LanguageFile>(id)?.is_none()
+            && checkout.view()?.document::<LanguageFile>(id)?.is_none()
         {
             return Err(refuse(checkout, CodedRefusal::not_found("language", language.tag())));
         }
@@ -31,7 +30,7 @@ pub(super) fn check_languages_exist<'a>(
 }
 
 pub(super) fn check_language_unused(checkout: &Checkout<'_>, id: Uid) -> FlowResult<()> {
-    let rows = ReadView::of(checkout.rows.as_ref())?;
+    let rows = checkout.view()?;
     let Some(LanguageFile { tag, name: Some(_), .. }) = rows.content(id)? else { return Ok(()) };
     // The language may have become a built-in one since its upload.
     if !LanguageFile::is_needed_for(tag) {

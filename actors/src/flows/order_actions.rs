@@ -59,7 +59,7 @@ pub(super) async fn request(checkout: &Checkout<'_>, id: OrderId, action: &Order
             return Box::pin(correct_tax(checkout, id, expected_minor, refund_by.map(String::from))).await;
         }
         OrderAction::Correct(OrderCorrection::ChangeAddressAtSamePrice(address)) => {
-            if let Some(order) = ReadView::of(checkout.rows.as_ref())?.order(id)? {
+            if let Some(order) = checkout.view()?.order(id)? {
                 check_conditions(checkout, &order, &address)?;
             }
             OrderCommand::ChangeAddress { address, keeps_price: true, is_by_buyer: false }
@@ -116,7 +116,7 @@ async fn change_address(checkout: &Checkout<'_>, id: OrderId, address: Box<Addre
 /// Rejects an address that a checkout rule forbids. Returns whether the conditions of the order's promotions
 /// and shipping method are true there.
 fn check_conditions(checkout: &Checkout<'_>, order: &Order, address: &Address) -> FlowResult<bool> {
-    let view = ReadView::of(checkout.rows.as_ref())?;
+    let view = checkout.view()?;
     let rules = checkout.applied_rules()?;
     let verdict = view.judge_move(&rules, order, address, checkout.requester.actor.is_buyer())?;
     verdict.map_err(|refusal| Halt::Refuse(refusal.into(), view.index()))
@@ -125,7 +125,7 @@ fn check_conditions(checkout: &Checkout<'_>, order: &Order, address: &Address) -
 /// The fee of an addition pays for no parcel of its own.
 fn check_not_moved_alone(checkout: &Checkout<'_>, order: &Order, address: &Address) -> FlowResult<()> {
     let Some(id) = order.adds_to().filter(|_| order.address() != Some(address)) else { return Ok(()) };
-    let view = ReadView::of(checkout.rows.as_ref())?;
+    let view = checkout.view()?;
     if !view.order(id)?.is_some_and(|first| order.moves_with(&first)) {
         return Ok(());
     }
@@ -138,7 +138,7 @@ fn check_not_moved_alone(checkout: &Checkout<'_>, order: &Order, address: &Addre
 /// Rejects an address to which a parcel without a shipping method cannot go. Returns whether the
 /// parcel costs no more there.
 fn check_unbilled_parcel(checkout: &Checkout<'_>, order: &Order, address: &Address) -> FlowResult<bool> {
-    let (view, rules) = (ReadView::of(checkout.rows.as_ref())?, checkout.applied_rules()?);
+    let (view, rules) = (checkout.view()?, checkout.applied_rules()?);
     match view.unbilled_parcel_move(order, address, rules.pricing.set())? {
         ParcelMove::Harmless => Ok(true),
         ParcelMove::HigherFee => Ok(false),
@@ -159,7 +159,7 @@ fn costs_the_same(
     additions: &[Arc<Order>],
     address: &Address,
 ) -> FlowResult<bool> {
-    let (view, shop_rules) = (ReadView::of(checkout.rows.as_ref())?, checkout.applied_rules()?);
+    let (view, shop_rules) = (checkout.view()?, checkout.applied_rules()?);
     // A replacement travels on the shipping fee of the first order, and earns no free shipping itself.
     // Staff may send it anywhere, because that cost is the shop's own.
     let exchange = order.replaces().filter(|_| checkout.requester.actor.is_buyer());
@@ -247,7 +247,7 @@ fn due_command(checkout: &Checkout<'_>, id: OrderId) -> FlowResult<OrderCommand>
 }
 
 fn waits_for_parcel(checkout: &Checkout<'_>, id: OrderId) -> FlowResult<bool> {
-    let view = ReadView::of(checkout.rows.as_ref())?;
+    let view = checkout.view()?;
     let Some(order) = view.order(id)? else { return Ok(false) };
     for id in order.decisive_parcels() {
         let parcel = view.content::<Shipment>(id)?;

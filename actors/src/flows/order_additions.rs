@@ -33,7 +33,7 @@ use crate::{
 pub(super) async fn add(checkout: &Checkout<'_>, present: &ShopRules, addition: &OrderAddition) -> FlowResult<Decided> {
     let (first, rules, billing) = {
         let id = addition.order;
-        let view = ReadView::of(checkout.rows.as_ref())?;
+        let view = checkout.view()?;
         let first = view.order(id)?.ok_or(Halt::Refuse(Rejection::OrderNotFound(id), view.index()))?;
         // The status of the order comes before any rejection of the items.
         let checked = Order::decide(Some(&first), &OrderCommand::Extend(id));
@@ -77,7 +77,7 @@ fn check_cash(checkout: &Checkout<'_>, rules: &ShopRules, first: &Order, added_m
         return Ok(());
     }
 
-    let view = ReadView::of(checkout.rows.as_ref())?;
+    let view = checkout.view()?;
     let mut case = payment_case(rules, first, false);
     case.total.minor = first.payable().minor + view.added_cash_minor(first)? + added_minor;
     let checked = rules.checkout.check_method(PaymentMethod::CashOnDelivery, &case);
@@ -94,7 +94,7 @@ fn check_tax_maximum(checkout: &Checkout<'_>, first: &Order, added: &[Part]) -> 
     let detail = "the parcel would exceed the maximum of the tax registration: place a new order";
     let details = json!({"order_no": first.id.number(), "has_other_tax": true});
     let refusal = CodedRefusal::new(RefusalCode::InvalidTransition, detail, &details);
-    Err(Halt::Refuse(refusal.into(), ReadView::of(checkout.rows.as_ref())?.index()))
+    Err(Halt::Refuse(refusal.into(), checkout.view()?.index()))
 }
 
 /// Whether two orders together would get more of a promotion than one with all their goods.

@@ -57,7 +57,7 @@ pub(super) async fn edit(
     let is_upgraded = checkout.journal.feature_level() >= TERMS_LEVEL;
     let mut rules = present.clone();
     let (order, mut quote, manual) = {
-        let view = ReadView::of(checkout.rows.as_ref())?;
+        let view = checkout.view()?;
         let order = view.order(id)?.ok_or(Halt::Refuse(Rejection::OrderNotFound(id), view.index()))?;
         let is_open = order.status().awaits_payment() || (is_upgraded && order.is_editable());
         if !is_open {

@@ -184,7 +184,7 @@ impl StepEffects<'_> {
         };
         self.take_back_coupons(action).await?;
         let (codes, mut uses) = {
-            let view = ReadView::of(self.checkout.rows.as_ref())?;
+            let view = self.checkout.view()?;
             let codes = if is_used { view.returnable_coupons(order, drops_free_units)? } else { Vec::new() };
             // The refund of the last goods has released these uses already.
             (codes, if is_sale || order.has_returned_all_goods() { Vec::new() } else { deferred_uses(&view, order)? })
@@ -199,7 +199,7 @@ impl StepEffects<'_> {
     }
 
     async fn take_back_coupons(&mut self, action: CouponAction) -> FlowResult<()> {
-        let held = ReadView::of(self.checkout.rows.as_ref())?.held_coupons(self.order)?;
+        let held = self.checkout.view()?.held_coupons(self.order)?;
         for (coupon, _) in held {
             Box::pin(take_back_coupon(self.checkout, coupon, &action, self.order.id, self.decided)).await?;
         }
@@ -214,7 +214,7 @@ impl StepEffects<'_> {
             return Err(Halt::NotNow(Kind::Order, order.0.0));
         };
         let (limits, turn) = {
-            let view = ReadView::of(self.checkout.rows.as_ref())?;
+            let view = self.checkout.view()?;
             let limits = present_limits(&view, rules, after)?;
             let turn = check_shared_limits(&view, rules, after, &limits)?;
             (limits.into_iter().map(|(quota, limit)| (quota.id(), limit)).collect::<BTreeMap<_, _>>(), turn)

@@ -20,7 +20,6 @@ use crate::{
         order_steps::{OrderStep, add_step, levels_for},
         rule_checks::refuse,
     },
-    read::ReadView,
 };
 
 /// The use that an order has for the money of a payment.
@@ -93,7 +92,7 @@ pub(super) async fn refund(
     let refund = recorded.map_or_else(|| step.after.plan_refund(&request, &rules.policies), Ok);
     let refund = refund.map_err(|refusal| failed(refusal.detail))?;
     for payment in refund.payouts.iter().filter(|_| request.to.is_some()).filter_map(|payout| payout.payment) {
-        let payment = ReadView::of(checkout.rows.as_ref())?.content::<Payment>(payment)?;
+        let payment = checkout.view()?.content::<Payment>(payment)?;
         payment.as_ref().map_or(Ok(()), Payment::check_no_excess).map_err(|why| refuse(checkout, why))?;
     }
     Ok((step, refund))

@@ -12,7 +12,6 @@ use agora_domain::{
 use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt},
     flows::units::{Demand, allocate},
-    read::ReadView,
 };
 
 pub(super) struct ReplacementLine {
@@ -80,7 +79,7 @@ fn contents_of(original: &Order, wanted: &[ReplacementLine], present: &SkuPolici
 }
 
 fn priced_lines(checkout: &Checkout<'_>, original: &Order, wanted: &[ReplacementLine]) -> FlowResult<Vec<Line>> {
-    let view = ReadView::of(checkout.rows.as_ref())?;
+    let view = checkout.view()?;
     let (mut lines, mut sum) = (Vec::new(), Money::new(0, original.total.currency));
     for &ReplacementLine { sku, quantity, surcharge_minor, .. } in wanted {
         let stored = view.sku(sku)?.ok_or_else(|| Halt::Refuse(Rejection::SkusNotFound(vec![sku]), view.index()))?;

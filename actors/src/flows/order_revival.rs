@@ -32,7 +32,7 @@ pub(super) async fn lock_if_expired(checkout: &Checkout<'_>, order: OrderId, dec
 }
 
 pub(super) async fn check_revivable(checkout: &Checkout<'_>, order: &Order, decided: &mut Decided) -> FlowResult<()> {
-    check_buyer(&ReadView::of(checkout.rows.as_ref())?, order)?;
+    check_buyer(&checkout.view()?, order)?;
     let asks = order.lines.iter().map(|line| (line.sku, SkuCommand::Use)).collect();
     let mut answers = ask_skus(checkout, &asks, &Held::default(), false).await?;
     if let Some(rejection) = answers.refusal(Vec::new()) {

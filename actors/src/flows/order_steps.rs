@@ -26,7 +26,6 @@ use crate::{
         unpaid::{payment_case, would_exceed_share},
     },
     grant::numbers_of,
-    read::ReadView,
     refusals,
 };
 
@@ -56,14 +55,13 @@ pub(super) fn levels_for(checkout: &Checkout<'_>, order: OrderId) -> FlowResult<
     let Some(order) = stored.filter(is_in_shop_currency) else { return Ok(CustomerLevels::default()) };
 
     let has_changed = rules.levels_index > order.steps[0].index;
-    let agreed: Option<CustomerLevels> =
-        if has_changed { ReadView::of(checkout.rows.as_ref())?.earlier_settings(&order)? } else { None };
+    let agreed: Option<CustomerLevels> = if has_changed { checkout.view()?.earlier_settings(&order)? } else { None };
     Ok(agreed.filter(|levels| !levels.is_empty()).unwrap_or_else(|| rules.levels.clone()))
 }
 
 /// Returns the settings under which an order was placed, which decide its deadlines.
 pub(super) fn agreed_settings(checkout: &Checkout<'_>, order: OrderId) -> FlowResult<CheckoutSettings> {
-    let view = ReadView::of(checkout.rows.as_ref())?;
+    let view = checkout.view()?;
     let rules = checkout.applied_rules()?;
     let earlier = view.order(order)?.map_or(Ok(None), |order| view.earlier_settings::<CheckoutSettings>(&order))?;
     Ok(earlier.unwrap_or_else(|| rules.checkout.clone()))
@@ -165,8 +163,7 @@ pub(super) async fn add_step(
     } else if !may_be_chargeback {
         // The mark that ends a provider's report adds what its other steps have left out.
         let reads_refunds = !is_by_provider && !before.reversals().is_empty();
-        let chargebacks =
-            if reads_refunds { ReadView::of(checkout.rows.as_ref())?.chargebacks(&before)? } else { Vec::new() };
+        let chargebacks = if reads_refunds { checkout.view()?.chargebacks(&before)? } else { Vec::new() };
         events = before.with_added_steps(events, &chargebacks);
     }
     let mut step = OrderStep { after: Arc::clone(&before), before, coupons_returned: Vec::new() };
@@ -312,7 +309,7 @@ fn check_offered(checkout: &Checkout<'_>, order: &Order, method: PaymentMethod) 
     let broken = if rules.conditions.rules.is_empty() || order.payment_method() == Some(method) {
         Vec::new()
     } else {
-        ReadView::of(checkout.rows.as_ref())?.broken_rules(&rules, order, is_visitor)?
+        checkout.view()?.broken_rules(&rules, order, is_visitor)?
     };
     let mut case = payment_case(&rules, order, is_visitor);
     case.broken_rules = &broken;

@@ -11,7 +11,6 @@ use agora_domain::{
 use crate::{
     checkout::{Checkout, Decided, FlowResult},
     flows::units::{Demand, allocate, move_units},
-    read::ReadView,
 };
 
 /// Adds the movements of the step from `before` to `after`.
@@ -86,7 +85,7 @@ fn parcel_moves(parcel: &Parcel, freed: &[LocatedUnits], holder: StockHolder) ->
 fn restocked(checkout: &Checkout<'_>, order: &Order, event: &OrderEvent) -> FlowResult<Vec<(SkuId, StockMovement)>> {
     let refund = Part::refund_in(event.parts()).filter(|refund| order.was_shipped() && !refund.units.is_empty());
     let Some(refund) = refund else { return Ok(Vec::new()) };
-    let (lines, earlier) = (refund.lines(), ReadView::of(checkout.rows.as_ref())?.restocked_by_cases(order)?);
+    let (lines, earlier) = (refund.lines(), checkout.view()?.restocked_by_cases(order)?);
     let reason = format!("returned from order {}", order.id.number());
     let mut moves = Vec::new();
     for &(sku, units) in &refund.units {

@@ -3,9 +3,7 @@
 use agora_domain::{
     Change, DocumentEvent, Uid,
     content::{LegalRole, Page, PageLink},
-    document::{
-        CodedRefusal, DocumentBody, DocumentId, DocumentOperation, DocumentRequest, RefusalCode, state::parse_body,
-    },
+    document::{CodedRefusal, DocumentId, DocumentRequest, RefusalCode, state::parse_body},
 };
 use serde_json::json;
 
@@ -13,7 +11,7 @@ use crate::{
     checkout::{Checkout, Decided, FlowResult},
     flows::{
         document_grants::failed,
-        documents::{self, json_of, release_name, take_name, write_also},
+        documents::{self, release_name, take_name, write_also},
     },
 };
 
@@ -42,9 +40,7 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &DocumentRequest) 
     }
 
     for (link, page) in changed_links(id, before, after) {
-        let content = json_of(&PageLink { page_id: id.into(), page_version, page })?;
-        let operation = DocumentOperation::Put(content);
-        let put = DocumentRequest { kind: PageLink::KIND.number, id: Some(link), if_version: None, operation };
+        let put = DocumentRequest::put(link, &PageLink { page_id: id.into(), page_version, page });
         write_also(checkout, link, &put, &mut decided).await?;
     }
     Ok(decided)

@@ -29,7 +29,6 @@ use crate::{
         rule_checks::check_own_method,
         unpaid::would_exceed_share,
     },
-    read::ReadView,
 };
 
 /// Maximum age of an open attempt that is returned instead of an equal new one, in milliseconds.
@@ -116,18 +115,18 @@ fn active_account(
     if !provider.needs_account() {
         return Ok(None);
     }
-    let account = ReadView::of(checkout.rows.as_ref())?.document_by_code::<ProviderAccount>(provider.as_str())?;
+    let account = checkout.view()?.document_by_code::<ProviderAccount>(provider.as_str())?;
     let document = account.ok_or_else(|| {
         let detail = format!("{} has no active account: choose another payment method", provider.as_str());
         refused(CodedRefusal::new(RefusalCode::PaymentMethodUnavailable, detail, &json!({"provider": provider})))
     })?;
-    let account: ProviderAccount = document.read().map_err(|error| failed(error.to_string()))?;
+    let account: ProviderAccount = document.read()?;
     Ok(Some((document.id.into(), account)))
 }
 
 fn has_test_keys(checkout: &Checkout<'_>, account: Option<DocumentId<ProviderAccount>>) -> FlowResult<bool> {
     let Some(id) = account.filter(|_| checkout.journal.feature_level() >= AUDIT_LEVEL) else { return Ok(false) };
-    let account = ReadView::of(checkout.rows.as_ref())?.content::<ProviderAccount>(id.uid())?;
+    let account = checkout.view()?.content::<ProviderAccount>(id.uid())?;
     Ok(account.is_some_and(|account| account.has_test_keys()))
 }
 
@@ -174,7 +173,7 @@ async fn record(checkout: &Checkout<'_>, id: Uid, report: &PaymentReport) -> Flo
         }
         PaymentReport::Processing if payment.status.is_open() => {
             // Beyond the unpaid share, the order expires as usual, and the money revives it.
-            let order = ReadView::of(checkout.rows.as_ref())?.order(payment.order_id)?;
+            let order = checkout.view()?.order(payment.order_id)?;
             if !order.map_or(Ok(false), |order| would_exceed_share(checkout, &order))? {
                 let command = OrderCommand::AwaitTransit { payment: id };
                 Box::pin(add_step(checkout, payment.order_id, command, &mut decided)).await?;

@@ -17,7 +17,6 @@ use serde_json::json;
 use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt},
     flows::document_grants::{failed, use_document},
-    read::ReadView,
 };
 
 /// Holds the files of the pictures that are in the content `after`, but not in `before`.
@@ -53,7 +52,7 @@ fn new_files(checkout: &Checkout<'_>, before: &str, after: &str) -> FlowResult<V
     let mut seen: HashSet<PictureHash> = pictures_in(before).collect();
     let mut files = Vec::new();
     for hash in pictures_in(after).filter(|hash| seen.insert(*hash)) {
-        let file = ReadView::of(checkout.rows.as_ref())?.document_by_code::<MediaFile>(&hash.to_string())?;
+        let file = checkout.view()?.document_by_code::<MediaFile>(&hash.to_string())?;
         files.extend(file.map(|file| file.id));
     }
     Ok(files)

@@ -35,14 +35,13 @@ use crate::{
         basket::sku_changes,
         categories,
         document_grants::{failed, journal_applied, refused, use_document},
-        documents::{json_of, pass_name, release_name, take_name, write, write_also},
+        documents::{pass_name, release_name, take_name, write, write_also},
         listing::set_listed,
         old_slugs::keep_old_slug,
         sales::{changed_sales, write_sales},
         stock,
     },
     ids::claim_id,
-    read::ReadView,
     refusals,
 };
 
@@ -71,9 +70,7 @@ async fn add_translation(checkout: &Checkout<'_>, translation: Translation, deci
     let Outcome::Document(product) = decided.outcome else { return Err(failed("no product is written".to_owned())) };
     let id = Translation::id_of(product, translation.language);
     let own = Translation { object_id: DocumentId::<Product>::from(product).to_string(), ..translation };
-    let operation = DocumentOperation::Put(json_of(&own)?);
-    let request = DocumentRequest { kind: Translation::KIND.number, id: Some(id), if_version: None, operation };
-    write_also(checkout, id, &request, decided).await
+    write_also(checkout, id, &DocumentRequest::put(id, &own), decided).await
 }
 
 /// Decides all but the price lists, and returns the sales that change. `fields` are those of `request`;
@@ -92,7 +89,7 @@ pub(super) async fn change(
         let grant = use_document(checkout, request.kind, id).await?;
         let document = grant.terms.as_deref().ok_or_else(|| failed(format!("product {id} has no content")))?;
         check_version(checkout, document, request)?;
-        before = Some(document.read::<Product>().map_err(|error| failed(error.to_string()))?);
+        before = Some(document.read::<Product>()?);
         own.push(grant.number());
         decided.grants.documents.push(grant);
     }
@@ -247,7 +244,7 @@ async fn change_skus(
         // A SKU that was off sale stays so, because it may never have been meant to be sold.
         release_name(checkout, PRODUCT_SKUS, &id.to_string(), product, decided).await?;
         if checkout.journal.feature_level() >= TERMS_LEVEL {
-            let earlier = ReadView::of(checkout.rows.as_ref())?.former_product_of(id)?.map(PrefixedId::uid);
+            let earlier = checkout.view()?.former_product_of(id)?.map(PrefixedId::uid);
             pass_name(checkout, PRODUCT_OLD_SKUS, &id.to_string(), earlier, product, decided).await?;
         }
         // A leader of the previous release would not list it again when it joins a product.
@@ -271,7 +268,7 @@ pub(super) async fn check_not_awaited(checkout: &Checkout<'_>, before: &Product,
         return Ok(());
     }
     journal_applied(checkout).await?;
-    let (view, rules) = (ReadView::of(checkout.rows.as_ref())?, checkout.applied_rules()?);
+    let (view, rules) = (checkout.view()?, checkout.applied_rules()?);
     for sku in removed {
         let units = view.quota_used(QuotaKey::Awaited(sku))?;
         if units > 0 && !rules.policies.contains_key(&sku) {
@@ -295,7 +292,7 @@ fn load_skus<'a>(
     let named = skus.iter().filter(|sku| matches!(sku.requested, RequestedSku::Existing { .. })).map(|sku| &sku.id);
     let (mut stored, mut missing) = (BTreeMap::new(), Vec::new());
     for id in named.chain(removed) {
-        match schema::load::<Sku>(checkout.rows.as_ref(), id.0.0).map_err(|error| failed(error.to_string()))? {
+        match schema::load::<Sku>(checkout.rows.as_ref(), id.0.0)? {
             Some(sku) => {
                 stored.insert(*id, sku);
             }
@@ -425,6 +422,6 @@ fn product_of(checkout: &Checkout<'_>, sku: SkuId) -> FlowResult<Option<(Documen
     let claim = claim_id(PRODUCT_SKUS, &sku.to_string());
     let Some(claim) = schema::load::<Claim>(rows, claim.0.0).map_err(unreadable)? else { return Ok(None) };
     let Some(document) = schema::load::<Document>(rows, claim.owner.0).map_err(unreadable)? else { return Ok(None) };
-    let product = document.read::<Product>().map_err(|error| failed(error.to_string()))?;
+    let product = document.read::<Product>()?;
     Ok(Some((document.id.into(), product)))
 }

@@ -36,7 +36,7 @@ use crate::{
         wallets::change_account,
     },
     quote::{OwnChanges, Quote},
-    read::{HeldReservation, ReadView},
+    read::HeldReservation,
     rules::ShopRules,
 };
 
@@ -203,7 +203,7 @@ pub(super) async fn place_after(
     let own = &own.with_reserved(taken_over);
     let admitted = purchase.admitted(checkout.now_ms);
     let (mut quote, agents) = {
-        let view = ReadView::of(checkout.rows.as_ref())?;
+        let view = checkout.view()?;
         let quote = checked_quote(checkout, &view, rules, purchase, own, admitted, is_restock)?;
         let agents = placed_part(checkout, &view, rules, &quote, agent)?;
         (quote, agents)

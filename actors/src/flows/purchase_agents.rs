@@ -24,7 +24,7 @@ use crate::{
 /// Whether an account is an agent or has one. Also true if its row cannot be read: the quote then
 /// reports the error.
 pub(super) fn has_agent(checkout: &Checkout<'_>, account: AccountId) -> bool {
-    let customer = ReadView::of(checkout.rows.as_ref()).and_then(|view| view.content::<Customer>(account.0));
+    let customer = checkout.view().and_then(|view| view.content::<Customer>(account.0));
     customer.map_or(true, |customer| customer.is_some_and(|one| one.agent_id.is_some() || one.referrer_id.is_some()))
 }
 

@@ -42,7 +42,7 @@ pub(super) fn checked_quote(
     }
     let purchase = &*purchase;
 
-    let item = |sku| checkout.hosts.items.get(checkout.reign, sku, || ReadView::of(checkout.rows.as_ref()));
+    let item = |sku| checkout.hosts.items.get(checkout.reign, sku, || checkout.view());
     let for_visitor = checkout.requester.actor.is_buyer();
     let options = QuoteOptions { now_ms: checkout.now_ms, simulation: None, for_visitor };
     let counts_networks = for_visitor && !is_restock && rules.checkout.abandoned_holds_max.is_some();

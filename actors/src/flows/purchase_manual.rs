@@ -15,7 +15,6 @@ use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt},
     flows::{approvals, rule_checks::refuse},
     quote::Quote,
-    read::ReadView,
     rules::ShopRules,
 };
 
@@ -30,7 +29,7 @@ pub(super) fn manual_part(
     let Some(terms) = &purchase.manual else { return Ok(None) };
     let waived_minor = quote.priced.waived_minor;
     if waived_minor > before.and_then(Order::manual_terms).map_or(0, |(_, minor)| minor) {
-        let view = ReadView::of(checkout.rows.as_ref())?;
+        let view = checkout.view()?;
         let waived = Money::new(waived_minor, quote.priced.bill.currency);
         let checked = view.approval_rules(rules, *checkout.requester)?.check_waived(waived);
         checked.map_err(|refusal| Halt::Refuse(refusal.into(), view.index()))?;

@@ -8,7 +8,7 @@ use std::ops::Range;
 
 use agora_domain::{
     AccountId, QuotaCommand, Uid,
-    document::{CodedRefusal, DocumentBody, DocumentOperation, DocumentRequest, RefusalCode},
+    document::{CodedRefusal, DocumentBody, DocumentRequest, RefusalCode},
     pricing::{FlashSale, RuleStatus},
     quota::QuotaKey,
     shop::{QUEUE_WAIT_S_MAX, QueuePlace},
@@ -20,12 +20,11 @@ use serde_json::json;
 use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt},
     flows::{
-        document_grants::{again_if_refused, failed, use_document},
+        document_grants::{again_if_refused, use_document},
         documents::write_also,
         quotas::change_quota,
         rule_checks::{check_customer, find_rule, refuse},
     },
-    read::ReadView,
 };
 
 /// Returns the customer's place. Only a customer who has none, or an expired one, takes a new one.
@@ -46,15 +45,14 @@ pub(super) async fn join(checkout: &Checkout<'_>, sale_id: Uid, customer: Accoun
         Err(other) => return Err(other),
     };
     if let Some(stored) = &stored {
-        let place: QueuePlace = stored.read().map_err(|error| failed(error.to_string()))?;
+        let place: QueuePlace = stored.read()?;
         if checkout.now_ms < place.expires_at.ms() {
             return Ok(decided);
         }
     }
     let second = take_second(checkout, (sale_id, sale), seconds, id, &mut decided).await?;
-    let operation = DocumentOperation::Put(json!(QueuePlace::new(sale.code.clone(), customer, second)).to_string());
-    let if_version = Some(stored.map_or(0, |stored| stored.version));
-    let request = DocumentRequest { kind, id: Some(id), if_version, operation };
+    let place = QueuePlace::new(sale.code.clone(), customer, second);
+    let request = DocumentRequest::put(id, &place).if_version(stored.map_or(0, |stored| stored.version));
     // If another request of this customer was first, the next round returns its place.
     write_also(checkout, id, &request, &mut decided).await.map_err(|halt| again_if_refused(halt, id))?;
     decided.grants.rules = Some(rules.into());
@@ -99,7 +97,7 @@ async fn take_second(
 /// Returns the end of the queue in the applied rows, by binary search. Earlier seconds have room
 /// after the rate was raised, but a customer who took one would overtake the others.
 fn last_used_second(checkout: &Checkout<'_>, sale_id: Uid, mut seconds: Range<u64>) -> FlowResult<u64> {
-    let rows = ReadView::of(checkout.rows.as_ref())?;
+    let rows = checkout.view()?;
     while seconds.start + 1 < seconds.end {
         let middle = seconds.start.midpoint(seconds.end);
         if rows.quota_used(QuotaKey::Admissions(sale_id, middle))? > 0 {

@@ -16,7 +16,6 @@ use crate::{
         order_steps::{levels_for, move_order, pay},
         rule_checks::refuse,
     },
-    read::ReadView,
 };
 
 /// Without an `amount`, all that is due has arrived.
@@ -30,7 +29,7 @@ pub(super) async fn record(
     let is_all_in_cash = amount.is_none() && payment.method == PaymentMethod::CashOnDelivery;
     if is_all_in_cash
         && checkout.applied_rules()?.checkout.early_cash_needs_amount
-        && let Some(order) = ReadView::of(checkout.rows.as_ref())?.order(id)?
+        && let Some(order) = checkout.view()?.order(id)?
     {
         order.check_all_collected().map_err(|refusal| refuse(checkout, refusal))?;
     }
@@ -49,7 +48,7 @@ pub(super) async fn record(
     }
 
     let Some(name) = name.filter(|_| !decided.changes.is_empty()) else { return Ok(decided) };
-    if !ReadView::of(checkout.rows.as_ref())?.is_set_up()? {
+    if !checkout.view()?.is_set_up()? {
         return Ok(decided);
     }
     let mut is_own = false;

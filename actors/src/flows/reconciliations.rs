@@ -5,7 +5,7 @@
 
 use agora_domain::{
     Uid,
-    document::{CodedRefusal, DocumentBody, DocumentId, DocumentOperation, DocumentRequest, RefusalCode},
+    document::{CodedRefusal, DocumentBody, DocumentId, DocumentRequest, RefusalCode},
     id::PrefixedId,
     payments::{
         Comparison, DIFFERENCES_MAX, Difference, DifferenceStatus, OPEN_DIFFERENCES_MAX, ReconciledPeriod,
@@ -20,7 +20,7 @@ use crate::{
     flows::{
         approvals,
         document_grants::{again_if_refused, failed, journal_applied},
-        documents::{self, json_of},
+        documents::{self},
         reversals,
     },
     read::ReadView,
@@ -28,7 +28,7 @@ use crate::{
 
 pub(super) async fn request(checkout: &Checkout<'_>, request: &ReconciliationRequest) -> FlowResult<Decided> {
     journal_applied(checkout).await?;
-    let flow = ReconciliationFlow { checkout, view: ReadView::of(checkout.rows.as_ref())? };
+    let flow = ReconciliationFlow { checkout, view: checkout.view()? };
     match request {
         ReconciliationRequest::Start(period) => flow.start(period).await,
         ReconciliationRequest::Record { id, if_version, comparison } => flow.record(*id, *if_version, comparison).await,
@@ -107,11 +107,17 @@ impl ReconciliationFlow<'_> {
 
         let mut decided = self.write(id, &reconciliation).await?;
         for difference in obsolete {
-            self.change_difference(difference, DocumentOperation::Remove, &mut decided).await?;
+            documents::write_also(
+                self.checkout,
+                difference,
+                &DocumentRequest::remove::<Difference>(difference),
+                &mut decided,
+            )
+            .await?;
         }
         for (id, mut difference) in found {
             if reconciliation.uploaded_by.is_none() && difference.uploaded_by.take().is_some() {
-                self.change_difference(id, DocumentOperation::Put(json_of(&difference)?), &mut decided).await?;
+                self.change_difference(id, &difference, &mut decided).await?;
             }
         }
         for mismatch in new {
@@ -161,20 +167,18 @@ impl ReconciliationFlow<'_> {
             let booked = Box::pin(reversals::add_report(self.checkout, payment, &report, &mut decided)).await?;
             resolved.reversal_id = booked.map(DocumentId::from);
         }
-        self.change_difference(difference_id, DocumentOperation::Put(json_of(&resolved)?), &mut decided).await?;
+        self.change_difference(difference_id, &resolved, &mut decided).await?;
         Ok(Decided { outcome, ..decided })
     }
 
     /// Begins the transaction. The flow is repeated if the reconciliation has changed since the view.
     async fn write(&self, id: Uid, reconciliation: &Reconciliation) -> FlowResult<Decided> {
-        let (if_version, operation) = (Some(self.version(id)?), DocumentOperation::Put(json_of(reconciliation)?));
-        let request = DocumentRequest { kind: Reconciliation::KIND.number, id: Some(id), if_version, operation };
+        let request = DocumentRequest::put(id, reconciliation).if_version(self.version(id)?);
         documents::request(self.checkout, &request).await.map_err(|halt| again_if_refused(halt, id))
     }
 
-    async fn change_difference(&self, id: Uid, operation: DocumentOperation, decided: &mut Decided) -> FlowResult<()> {
-        let request = DocumentRequest { kind: Difference::KIND.number, id: Some(id), if_version: None, operation };
-        documents::write_also(self.checkout, id, &request, decided).await
+    async fn change_difference(&self, id: Uid, difference: &Difference, decided: &mut Decided) -> FlowResult<()> {
+        documents::write_also(self.checkout, id, &DocumentRequest::put(id, difference), decided).await
     }
 
     fn differences(&self, reconciliation_id: &str) -> FlowResult<Vec<(Uid, Difference)>> {

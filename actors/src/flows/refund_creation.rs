@@ -13,7 +13,6 @@ use serde_json::json;
 use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt},
     flows::{approvals, documents, order_payments, rule_checks::refuse},
-    read::ReadView,
 };
 
 /// Returns the sum of an order's refunds above which a second person must approve them.
@@ -24,7 +23,7 @@ pub(super) fn approval_limit(
 ) -> FlowResult<Option<i64>> {
     let rules = approvals::rules(checkout)?;
     // An order that is not in the rows yet has an unknown currency, so it gets the lowest limit.
-    let rows = ReadView::of(checkout.rows.as_ref())?;
+    let rows = checkout.view()?;
     let Some(order) = rows.order(order)? else { return Ok(rules.settings.approval_above_minor.map(|_| 0)) };
     Ok(rows.refund_limit(&rules, &order, to)?)
 }
@@ -52,7 +51,7 @@ pub(super) async fn add(
         .settings
         .check_test_money(&step.after, &planned)
         .map_err(|why| refuse(checkout, why))?;
-    let buyer = ReadView::of(checkout.rows.as_ref())?.content::<Customer>(step.after.account.0)?;
+    let buyer = checkout.view()?.content::<Customer>(step.after.account.0)?;
     let mut refund =
         Refund::requested(request, &step.after, &planned, buyer.as_ref()).map_err(|why| refuse(checkout, why))?;
     refund.aftersale_id = case.map(|case| DocumentId::<Aftersale>::from(case).to_string());
@@ -64,7 +63,7 @@ pub(super) async fn add(
     if step.after.requested_refund() != Some(id) {
         refund.grant(step.coupons_returned, checkout.now_ms);
     } else {
-        let view = ReadView::of(checkout.rows.as_ref())?;
+        let view = checkout.view()?;
         if view.coupons_of_refund_minor(&approvals::rules(checkout)?, &step.after, &planned)? > 0 {
             // The approver must see why the refund waits.
             refund.coupons_returned = view.coupons_returned_by(&step.after, &planned)?;

@@ -28,7 +28,6 @@ use crate::{
         refund_creation::{self, approval_limit},
         rule_checks::refuse,
     },
-    read::ReadView,
 };
 
 pub(super) async fn request(checkout: &Checkout<'_>, request: &RefundRequest) -> FlowResult<Decided> {
@@ -72,7 +71,7 @@ pub(super) async fn limit_of(
     request: &NewRefund,
     decided: &mut Decided,
 ) -> FlowResult<Option<i64>> {
-    let stored = ReadView::of(checkout.rows.as_ref())?.order(request.order)?;
+    let stored = checkout.view()?.order(request.order)?;
     let rules = approvals::rules(checkout)?;
     let has_coupons = stored.is_some_and(|order| !order.holdings().coupons.is_empty());
     if has_coupons || rules.daily_refund_limit().is_some() {
@@ -80,8 +79,7 @@ pub(super) async fn limit_of(
         let order = Box::pin(add_step(checkout, request.order, OrderCommand::Use, decided)).await?.before;
         let planned = order.plan_refund(&request.for_order(id), &checkout.applied_rules()?.policies);
         if let Ok(planned) = planned {
-            let limit =
-                ReadView::of(checkout.rows.as_ref())?.limit_after_coupons(&rules, &order, &planned, request.to)?;
+            let limit = checkout.view()?.limit_after_coupons(&rules, &order, &planned, request.to)?;
             let amount = Money::new(planned.amount_minor(), order.total.currency);
             let exceeds_day = !order.needs_approval(&planned, limit)
                 && !approvals::take_refund(checkout, id, amount, decided).await?;

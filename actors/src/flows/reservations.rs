@@ -22,11 +22,11 @@ use crate::{
     flows::{
         basket::{Held, ask_skus},
         document_grants::failed,
-        documents::{self, begin_with, json_of, pass_name, perform_on, release_name},
+        documents::{self, begin_with, pass_name, perform_on, release_name},
         rule_checks::refuse,
         units::{Demand, allocate, move_units},
     },
-    read::{HeldReservation, ReadView},
+    read::HeldReservation,
     rules::ShopRules,
 };
 
@@ -36,20 +36,22 @@ const LOCATED_UNITS_MAX: usize = 400;
 
 pub(super) async fn request(checkout: &Checkout<'_>, request: &ReservationRequest) -> FlowResult<Decided> {
     let now_ms = checkout.now_ms;
-    let perform = |action: ReservationAction| json_of(&action).map(DocumentOperation::Perform);
     match request {
         ReservationRequest::Create(new) => create(checkout, new).await,
         ReservationRequest::Extend { reservation, ttl_s } => {
-            let extend = perform(ReservationAction::Extend { ttl_s: *ttl_s, now_ms })?;
-            Ok(begin_with::<Reservation>(checkout, *reservation, None, extend).await?.1)
+            let extend = ReservationAction::Extend { ttl_s: *ttl_s, now_ms };
+            Ok(begin_with::<Reservation>(checkout, *reservation, None, &extend).await?.1)
         }
         ReservationRequest::Commit { reservation, by } => {
-            let commit = perform(ReservationAction::Commit { now_ms })?;
-            end(checkout, *reservation, commit, MoveKind::Shipped, by).await
+            let commit = DocumentRequest::perform::<Reservation>(*reservation, &ReservationAction::Commit { now_ms });
+            end(checkout, *reservation, &commit, MoveKind::Shipped, by).await
         }
         ReservationRequest::Release { reservation, by } => {
-            let release = perform(ReservationAction::Release { superseded_by: None })?;
-            end(checkout, *reservation, release, MoveKind::Released, by).await
+            let release = DocumentRequest::perform::<Reservation>(
+                *reservation,
+                &ReservationAction::Release { superseded_by: None },
+            );
+            end(checkout, *reservation, &release, MoveKind::Released, by).await
         }
     }
 }
@@ -59,7 +61,7 @@ pub(super) async fn expire(checkout: &Checkout<'_>, request: &DocumentRequest) -
     let (Some(id), DocumentOperation::ProcessDue { .. }) = (request.id, &request.operation) else {
         return Err(failed("a reservation cannot change without its units".into()));
     };
-    end(checkout, id, request.operation.clone(), MoveKind::Released, "").await
+    end(checkout, id, request, MoveKind::Released, "").await
 }
 
 /// Returns the reservation that an order names.
@@ -79,7 +81,7 @@ pub(super) fn of_buyer(
     if !checkout.hosts.reservations.may_exist(checkout.reign, checkout.rows.as_ref())? {
         return Ok(None);
     }
-    Ok(ReadView::of(checkout.rows.as_ref())?.reservation_for(buyer, items, &rules.policies)?)
+    Ok(checkout.view()?.reservation_for(buyer, items, &rules.policies)?)
 }
 
 /// Commits a reservation and gives all its units to an order, which releases those it does not need.
@@ -99,11 +101,11 @@ pub(super) async fn hand_to_order(
 async fn end(
     checkout: &Checkout<'_>,
     id: Uid,
-    operation: DocumentOperation,
+    request: &DocumentRequest,
     kind: MoveKind,
     by: &str,
 ) -> FlowResult<Decided> {
-    let (reservation, mut decided) = begin_with::<Reservation>(checkout, id, None, operation).await?;
+    let (reservation, mut decided) = documents::begin::<Reservation>(checkout, request).await?;
     release_owner(checkout, id, &reservation, &mut decided).await?;
     let moves = reservation.reserved_at().iter().map(|units| units.moved(kind, StockHolder::Reservation(id)));
     move_units(checkout, moves.map(|(sku, movement)| (sku, movement.by(by, ""))).collect(), &mut decided).await?;
@@ -165,7 +167,7 @@ async fn supersede(
     owner: &str,
     decided: &mut Decided,
 ) -> FlowResult<Option<HeldReservation>> {
-    let previous = ReadView::of(checkout.rows.as_ref())?.reservation_of(owner)?;
+    let previous = checkout.view()?.reservation_of(owner)?;
     if let Some(previous) = &previous {
         let release = ReservationAction::Release { superseded_by: Some(id.into()) };
         perform_on::<Reservation>(checkout, previous.id, previous.version, &release, decided).await?;

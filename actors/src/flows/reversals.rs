@@ -29,7 +29,6 @@ use crate::{
         refunds,
         rule_checks::refuse,
     },
-    read::ReadView,
 };
 
 /// Interval between the queries of an undecided dispute, in milliseconds. They replace a lost
@@ -134,7 +133,7 @@ async fn reversals_of(checkout: &Checkout<'_>, payment: &Payment) -> FlowResult<
 
 async fn refunds_of(checkout: &Checkout<'_>, payment: Uid, order: OrderId) -> FlowResult<VersionedRefunds> {
     let ids: Result<Vec<_>, _> =
-        ReadView::of(checkout.rows.as_ref())?.document_ids::<Refund>(Refund::of_order(order), None, false).collect();
+        checkout.view()?.document_ids::<Refund>(Refund::of_order(order), None, false).collect();
     let mut refunds = Vec::new();
     for id in ids? {
         let (refund, version) = read::<Refund>(checkout, id.uid()).await?;

@@ -14,7 +14,7 @@ use crate::{
     checkout::{Checkout, Decided, FlowResult},
     flows::{
         document_grants::{again_if_refused, failed},
-        documents::{self, begin_with, json_of, write_also, written},
+        documents::{self, write_also, written},
         rule_checks::refuse,
     },
     read::ReadView,
@@ -34,9 +34,8 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &DocumentRequest) 
 
 async fn change(checkout: &Checkout<'_>, request: &DocumentRequest) -> FlowResult<Decided> {
     let (old, mut decided) = match request.id {
-        Some(id) => {
-            let (old, decided) =
-                begin_with::<Review>(checkout, id, request.if_version, request.operation.clone()).await?;
+        Some(_) => {
+            let (old, decided) = documents::begin::<Review>(checkout, request).await?;
             (Some(old), decided)
         }
         None => (None, documents::request(checkout, request).await?),
@@ -46,24 +45,19 @@ async fn change(checkout: &Checkout<'_>, request: &DocumentRequest) -> FlowResul
     let Some(product) = changed.map(|review| review.product_id) else { return Ok(decided) };
 
     let id = ProductRating::id_of(product);
-    let stored = ReadView::of(checkout.rows.as_ref())?.document::<ProductRating>(id.into())?;
-    let before = content::<ProductRating>(stored.as_ref())?.unwrap_or_else(|| ProductRating::new(product));
-    let after = before.after(old.as_ref(), new.as_ref());
-    if after != before {
-        let put = DocumentRequest {
-            kind: ProductRating::KIND.number,
-            id: Some(id),
-            if_version: Some(stored.map_or(0, |document| document.version)),
-            operation: DocumentOperation::Put(json_of(&after)?),
-        };
-        write_also(checkout, id, &put, &mut decided).await.map_err(|halt| again_if_refused(halt, id))?;
+    let stored = checkout.view()?.stored_or(id, || ProductRating::new(product))?;
+    let after = stored.after(old.as_ref(), new.as_ref());
+    if after != stored.content {
+        write_also(checkout, id, &stored.replace_with(&after), &mut decided)
+            .await
+            .map_err(|halt| again_if_refused(halt, id))?;
     }
     Ok(decided)
 }
 
 /// Checks the purchase. Returns the request that creates the review, or replaces the one of the same order.
 fn of_buyer(checkout: &Checkout<'_>, id: OrderId, mut review: Review) -> FlowResult<DocumentRequest> {
-    let view = ReadView::of(checkout.rows.as_ref())?;
+    let view = checkout.view()?;
     let order =
         view.order(id)?.ok_or_else(|| refuse(checkout, CodedRefusal::not_found(OrderId::KIND, &id.number())))?;
     if let Some(refusal) = obstacle(&view, &order, &review, checkout.now_ms)? {
@@ -86,12 +80,9 @@ fn of_buyer(checkout: &Checkout<'_>, id: OrderId, mut review: Review) -> FlowRes
     review.customer_id = Some(order.account);
     review.code = Review::code_of(order.account, review.product_id);
 
-    let body = json_of(&review)?;
-    Ok(DocumentRequest {
-        kind: Review::KIND.number,
-        id: stored.as_ref().map(|document| document.id),
-        if_version: stored.as_ref().map(|document| document.version),
-        operation: if stored.is_some() { DocumentOperation::Put(body) } else { DocumentOperation::Create(body) },
+    Ok(match stored {
+        Some(earlier) => DocumentRequest::put(earlier.id, &review).if_version(earlier.version),
+        None => DocumentRequest::create(&review),
     })
 }
 
@@ -127,5 +118,5 @@ fn not_reviewable(detail: &str) -> CodedRefusal {
 }
 
 fn content<T: DocumentBody>(document: Option<&Document>) -> FlowResult<Option<T>> {
-    document.map(Document::read).transpose().map_err(|error| failed(error.to_string()))
+    Ok(document.map(Document::read).transpose()?)
 }

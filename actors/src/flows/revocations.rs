@@ -84,12 +84,11 @@ async fn process_due(checkout: &Checkout<'_>, id: Uid, at_ms: i64) -> FlowResult
         return Err(refuse(checkout, CodedRefusal::not_found("deadline", &id.to_string())));
     }
     let Some(order) = statement.order_id else {
-        let kind = OrderRevocation::KIND.number;
-        let removal = DocumentRequest { kind, id: Some(id), if_version: None, operation: DocumentOperation::Remove };
+        let removal = DocumentRequest::remove::<OrderRevocation>(id);
         return Box::pin(documents::request(checkout, &removal)).await;
     };
 
-    let order = ReadView::of(checkout.rows.as_ref())?.order(order)?;
+    let order = checkout.view()?.order(order)?;
     if order.is_some_and(|order| OrderRevocation::could_stop(&order)) {
         statement.effective_at = Some(Timestamp::clamped(checkout.now_ms + DAY_MS));
         statement.send_by = Timestamp::clamped(statement.send_by.ms() + DAY_MS);
@@ -123,7 +122,7 @@ async fn effects_or_hold(checkout: &Checkout<'_>, id: Uid, statement: &mut Order
                 statement.held_version = Some(step.after.version());
             }
             Ok(step) => {
-                let shared = ReadView::of(checkout.rows.as_ref())?.other_revocation_hold(&step.before, id)?;
+                let shared = checkout.view()?.other_revocation_hold(&step.before, id)?;
                 statement.held_version = statement.held_version.or(shared);
             }
             Err(Halt::Refuse(..)) => {}
@@ -142,7 +141,7 @@ pub(super) fn readied_in(decided: &Decided) -> Option<OrderId> {
 
 /// Puts an order on hold for the statements that arrived while it was unpaid.
 pub(super) async fn hold_readied(checkout: &Checkout<'_>, order: OrderId, decided: &mut Decided) -> FlowResult<()> {
-    let mut open = ReadView::of(checkout.rows.as_ref())?.stopping_revocations(order)?;
+    let mut open = checkout.view()?.stopping_revocations(order)?;
     open.retain(|(id, ..)| decided.grants.documents.iter().all(|grant| grant.id != id.0));
     if open.is_empty() {
         return Ok(());
@@ -166,7 +165,7 @@ async fn release(checkout: &Checkout<'_>, own: Uid, hold: OwnHold, decided: &mut
     let Some((id, version)) = hold else { return Ok(()) };
     let order = Box::pin(add_step(checkout, id, OrderCommand::Use, decided)).await?.before;
     let is_same_hold = order.steps.iter().skip(version as usize).all(|step| step.status == OrderStatus::OnHold);
-    let is_shared = ReadView::of(checkout.rows.as_ref())?.other_revocation_hold(&order, own)? == Some(version);
+    let is_shared = checkout.view()?.other_revocation_hold(&order, own)? == Some(version);
     if is_same_hold && !is_shared && order.reversals().is_empty() {
         Box::pin(add_step(checkout, id, OrderCommand::Staff(StaffOrderAction::Release), decided)).await?;
     }
@@ -217,7 +216,7 @@ fn revoked_units(
     statement: &OrderRevocation,
     orders: &[Arc<Order>],
 ) -> FlowResult<RevokedUnits> {
-    let view = ReadView::of(checkout.rows.as_ref())?;
+    let view = checkout.view()?;
     let rules = checkout.applied_rules()?;
     let order = &orders[0];
     let is_automatic = statement.decided_by.is_none();
@@ -279,7 +278,7 @@ fn case_terms(
     statement: &OrderRevocation,
     first: &Order,
 ) -> FlowResult<CaseRevocation> {
-    let view = ReadView::of(checkout.rows.as_ref())?;
+    let view = checkout.view()?;
     let rules = checkout.applied_rules()?;
     let is_refunded = view.withdrawal_right(first, &rules)?.is_some_and(|right| right.refunds_shipping);
     Ok(CaseRevocation {
@@ -316,7 +315,7 @@ async fn open_case(
     let id = checkout.ids.next(checkout.now_ms, checkout.reign);
     let orders = hold_orders(checkout, request.order, decided).await?;
     let mut change = {
-        let view = ReadView::of(checkout.rows.as_ref())?;
+        let view = checkout.view()?;
         let rules = checkout.applied_rules()?;
         let context = view.case_context(&orders, staff.unwrap_or(BUYER), checkout.now_ms)?;
         let case = view.new_case(id, request, &orders, &rules, &context).map_err(|error| halt(checkout, error))?;

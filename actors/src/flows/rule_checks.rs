@@ -15,7 +15,6 @@ use serde_json::json;
 
 use crate::{
     checkout::{Checkout, FlowResult, Halt},
-    read::ReadView,
     rules::ShopRules,
 };
 
@@ -47,7 +46,7 @@ pub(super) fn find_rule<'a, T: DocumentBody>(
 
 /// Checks that an account exists. Accounts are never removed, so no grant is needed.
 pub(super) fn check_customer(checkout: &Checkout<'_>, customer: AccountId) -> FlowResult<()> {
-    let rows = ReadView::of(checkout.rows.as_ref())?;
+    let rows = checkout.view()?;
     match rows.account(customer)? {
         Some(_) => Ok(()),
         None => Err(Halt::Refuse(Rejection::AccountNotFound(customer), rows.index())),
@@ -56,7 +55,7 @@ pub(super) fn check_customer(checkout: &Checkout<'_>, customer: AccountId) -> Fl
 
 /// Checks that an own payment method can be used. Methods are never removed, so no grant is needed.
 pub(super) fn check_own_method(checkout: &Checkout<'_>, method: PaymentMethod) -> FlowResult<()> {
-    if !method.is_own() || ReadView::of(checkout.rows.as_ref())?.is_own_method_usable(method)? {
+    if !method.is_own() || checkout.view()?.is_own_method_usable(method)? {
         return Ok(());
     }
     let detail = format!("{} is not defined, or its app is disabled: choose another payment method", method.as_str());

@@ -31,7 +31,6 @@ use crate::{
         rule_checks::{check_room, refuse},
         setup,
     },
-    read::ReadView,
 };
 
 pub(super) async fn request(checkout: &Checkout<'_>, request: &RuleRequest) -> FlowResult<Decided> {
@@ -146,7 +145,7 @@ fn check_batches(checkout: &Checkout<'_>, id: Uid, promotion: &Promotion) -> Flo
 
 /// Checks that the SKU exists and may have a policy, and that no bundle would contain another one.
 fn check_policy(checkout: &Checkout<'_>, sku: SkuId, policy: &SkuPolicy) -> FlowResult<()> {
-    if ReadView::of(checkout.rows.as_ref())?.sku(sku)?.is_none() {
+    if checkout.view()?.sku(sku)?.is_none() {
         return Err(refuse(checkout, Rejection::SkusNotFound(vec![sku])));
     }
     let rules = checkout.applied_rules()?;
@@ -172,11 +171,10 @@ fn check_policy(checkout: &Checkout<'_>, sku: SkuId, policy: &SkuPolicy) -> Flow
 /// write with them. Otherwise a client that has read the old value would restore it unnoticed.
 async fn renew_trade_version(checkout: &Checkout<'_>, after: GeneralSettings, decided: &mut Decided) -> FlowResult<()> {
     let shared = |settings: GeneralSettings| (settings.currency, settings.time_zone, settings.rounding);
-    let (rows, id) = (ReadView::of(checkout.rows.as_ref())?, TradeSettings::KIND.only_id());
+    let (rows, id) = (checkout.view()?, TradeSettings::KIND.only_id());
     let before = rows.content(GeneralSettings::KIND.only_id())?.unwrap_or_default();
     let trade = rows.document::<TradeSettings>(id.into())?.filter(|_| shared(before) != shared(after));
     let Some(trade) = trade else { return Ok(()) };
     let operation = DocumentOperation::Put(trade.body.to_string());
-    let request = DocumentRequest { kind: trade.kind, id: Some(id), if_version: None, operation };
-    write_also(checkout, id, &request, decided).await
+    write_also(checkout, id, &DocumentRequest::of_kind(trade.kind, Some(id), operation), decided).await
 }

@@ -3,16 +3,15 @@
 use agora_domain::{
     SkuId,
     catalogue::{PriceList, RequestedSku, SkuOfVariant, VariantSale, lists_with_sales},
-    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    document::{DocumentBody, DocumentRequest},
 };
 
 use crate::{
     checkout::{Checkout, Decided, FlowResult},
     flows::{
-        documents::{create, json_of, write_also},
+        documents::{create, write_also},
         rule_checks::{check_room, refuse},
     },
-    read::ReadView,
 };
 
 /// Returns the requested sales that differ from the present ones, by SKU.
@@ -25,7 +24,7 @@ pub(super) fn changed_sales(
     if requested.is_empty() {
         return Ok(changed);
     }
-    let (view, rules) = (ReadView::of(checkout.rows.as_ref())?, checkout.applied_rules()?);
+    let (view, rules) = (checkout.view()?, checkout.applied_rules()?);
     for (variant, sale) in requested.iter().filter_map(|(at, sale)| Some((skus.get(*at)?, *sale))) {
         if sale == VariantSale::of(&rules.pricing.set().price_lists, variant.id, checkout.now_ms) {
             continue;
@@ -56,9 +55,7 @@ pub(super) async fn write_sales(
     let (kind, rules) = (PriceList::KIND.number, checkout.applied_rules()?);
     for (id, list) in lists_with_sales(&rules.pricing.set().price_lists, sales, checkout.now_ms) {
         if let Some(id) = id {
-            let operation = DocumentOperation::Put(json_of(&list)?);
-            let request = DocumentRequest { kind, id: Some(id), if_version: None, operation };
-            write_also(checkout, id, &request, decided).await?;
+            write_also(checkout, id, &DocumentRequest::put(id, &list), decided).await?;
         } else {
             check_room(checkout, &rules, kind)?;
             create(checkout, checkout.ids.next(checkout.now_ms, checkout.reign), &list, decided).await?;

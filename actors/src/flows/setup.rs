@@ -6,10 +6,10 @@ use agora_domain::{
         AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, DocumentOperation, DocumentRequest, RefusalCode,
         TERMS_LEVEL,
     },
-    pricing::{CheckedRule, STANDARD_TAX_CLASS, TaxSettings, TradeSettings},
+    pricing::{CheckedRule, STANDARD_TAX_CLASS, TradeSettings},
     shop::{
-        AppliedCountry, CheckoutSettings, ConsumerRules, CountryRequest, CountrySettings, GeneralSettings,
-        ManualPayment, OpeningSettings, PROTECTED, ShopLanguage, ShopSetup,
+        CheckoutSettings, CountryRequest, CountrySettings, GeneralSettings, ManualPayment, OpeningSettings, PROTECTED,
+        ShopLanguage, ShopSetup,
     },
     time::Timestamp,
 };
@@ -18,18 +18,25 @@ use serde_json::{Map, Value, json};
 use crate::{
     checkout::{Checkout, Decided, FlowResult},
     flows::{document_grants::failed, documents, flat_fees, rule_checks::refuse},
-    read::ReadView,
 };
 
+fn put<T: DocumentBody>(settings: &T) -> DocumentRequest {
+    DocumentRequest::put(T::KIND.only_id(), settings)
+}
+
+fn patch_of<T: DocumentBody>(fields: &Value) -> DocumentRequest {
+    DocumentRequest::patch::<T>(T::KIND.only_id(), fields)
+}
+
 fn request(kind: DocumentKind, operation: DocumentOperation) -> DocumentRequest {
-    DocumentRequest { kind: kind.number, id: Some(kind.only_id()), if_version: None, operation }
+    DocumentRequest::of_kind(kind.number, Some(kind.only_id()), operation)
 }
 
 pub(super) async fn set_up(checkout: &Checkout<'_>, setup: &ShopSetup, country: Option<&str>) -> FlowResult<Decided> {
     let lock = checkout.change_rules().await?;
     super::languages::check_languages_exist(checkout, &setup.language)?;
     let (requests, tax) = {
-        let rows = ReadView::of(checkout.rows.as_ref())?;
+        let rows = checkout.view()?;
         let before: GeneralSettings = rows.content(GeneralSettings::KIND.only_id())?.unwrap_or_default();
         let earlier = before.set_up_at.and(before.currency);
         // A script that repeats the setup must not take the defaults of releases that it does not know.
@@ -95,13 +102,12 @@ pub(super) async fn set_up(checkout: &Checkout<'_>, setup: &ShopSetup, country: 
             }
         }
         if setup.tax.is_some() || country.is_some() {
-            others.push(request(TaxSettings::KIND, DocumentOperation::Put(documents::json_of(&tax)?)));
+            others.push(put(&tax));
         }
         if let Some(mode) = setup.opening {
-            let patch = DocumentOperation::Patch(json!({"mode": mode}).to_string());
-            others.push(request(OpeningSettings::KIND, patch));
+            others.push(patch_of::<OpeningSettings>(&json!({"mode": mode})));
         }
-        others.insert(0, request(GeneralSettings::KIND, DocumentOperation::Put(documents::json_of(&general)?)));
+        others.insert(0, put(&general));
         (others, tax)
     };
     let mut decided = documents::together(checkout, &requests).await?;
@@ -115,12 +121,12 @@ pub(super) async fn set_up(checkout: &Checkout<'_>, setup: &ShopSetup, country: 
 
 pub(super) async fn apply_country(checkout: &Checkout<'_>, country: &str) -> FlowResult<Decided> {
     let lock = checkout.change_rules().await?;
-    let mut local = ReadView::of(checkout.rows.as_ref())?.country_settings()?;
+    let mut local = checkout.view()?.country_settings()?;
     let mut requests = merge_country(checkout, country, &mut local)?;
     requests.extend([
-        request(GeneralSettings::KIND, DocumentOperation::Patch(json!({"rounding": local.rounding}).to_string())),
-        request(TradeSettings::KIND, DocumentOperation::Put(documents::json_of(&local.trade)?)),
-        request(TaxSettings::KIND, DocumentOperation::Put(documents::json_of(&local.tax)?)),
+        patch_of::<GeneralSettings>(&json!({"rounding": local.rounding})),
+        put(&local.trade),
+        put(&local.tax),
     ]);
 
     let mut decided = documents::together(checkout, &requests).await?;
@@ -136,20 +142,16 @@ fn merge_country(checkout: &Checkout<'_>, json: &str, local: &mut CountrySetting
         return Err(refuse(checkout, CodedRefusal::new(RefusalCode::LimitExceeded, detail, &json!({}))));
     }
 
-    Ok(vec![
-        request(AppliedCountry::KIND, DocumentOperation::Put(documents::json_of(&local.applied)?)),
-        request(ConsumerRules::KIND, DocumentOperation::Put(documents::json_of(&local.consumer)?)),
-    ])
+    Ok(vec![put(&local.applied), put(&local.consumer)])
 }
 
 /// Turns on the protections in `taken` that are off, with the values that a setup would give them.
 pub(super) async fn review_defaults(checkout: &Checkout<'_>, taken: &[String]) -> FlowResult<Decided> {
     let lock = checkout.change_rules().await?;
     let level = checkout.journal.feature_level();
-    let reviewed = json!({"defaults_level": level});
-    let mut requests = vec![request(GeneralSettings::KIND, DocumentOperation::Patch(reviewed.to_string()))];
+    let mut requests = vec![patch_of::<GeneralSettings>(&json!({"defaults_level": level}))];
     {
-        let rows = ReadView::of(checkout.rows.as_ref())?;
+        let rows = checkout.view()?;
         let currency = checkout.applied_rules()?.pricing.set().currency;
         let earlier = rows.is_set_up()?.then_some(currency);
         for settings in PROTECTED {

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use agora_domain::{
     Order, OrderCommand, OrderId, Uid,
-    document::{CodedRefusal, DocumentBody, DocumentOperation, RefusalCode, TERMS_LEVEL},
+    document::{CodedRefusal, DocumentBody, RefusalCode, TERMS_LEVEL},
     fulfilment::{
         CarrierCode, CarrierResult, NewShipment, Shipment, ShipmentAction, ShipmentRequest, Tracking, TrackingNo,
         TrackingReport,
@@ -23,11 +23,10 @@ use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt},
     flows::{
         document_grants::failed,
-        documents::{begin_with, create, json_of, perform_on, read, release_name, take_name},
+        documents::{begin_with, create, perform_on, read, release_name, take_name},
         order_steps::{add_step, agreed_settings, use_additions},
         shipping_reports::revise,
     },
-    read::ReadView,
 };
 
 /// Maximum number of deliveries that an order records of one parcel.
@@ -56,7 +55,7 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &ShipmentRequest) 
             track(checkout, *shipment, report.clone()).await
         }
         ShipmentRequest::Track { shipment, report } => {
-            let stored = ReadView::of(checkout.rows.as_ref())?.content::<Shipment>(*shipment)?;
+            let stored = checkout.view()?.content::<Shipment>(*shipment)?;
             let outer = stored.and_then(|stored| stored.packed_with).map_or(*shipment, PrefixedId::uid);
             let mut decided = track(checkout, outer, report.clone()).await?;
             decided.outcome = Outcome::Document(*shipment);
@@ -136,7 +135,7 @@ async fn send(
 }
 
 fn start_tracking(checkout: &Checkout<'_>, carrier: &CarrierCode, number: Option<&TrackingNo>) -> FlowResult<Tracking> {
-    let connected = ReadView::of(checkout.rows.as_ref())?.carrier_services(carrier)?;
+    let connected = checkout.view()?.carrier_services(carrier)?;
     Ok(Tracking::new(carrier.clone(), number.cloned(), &connected, checkout.now_ms))
 }
 
@@ -160,8 +159,7 @@ async fn track(checkout: &Checkout<'_>, id: Uid, mut report: TrackingReport) -> 
 }
 
 async fn change(checkout: &Checkout<'_>, id: Uid, action: ShipmentAction) -> FlowResult<Decided> {
-    let operation = DocumentOperation::Perform(json_of(&action)?);
-    let (before, mut decided) = begin_with::<Shipment>(checkout, id, None, operation).await?;
+    let (before, mut decided) = begin_with::<Shipment>(checkout, id, None, &action).await?;
     let after = add_effects(checkout, id, before, action, &mut decided).await?;
 
     // The waybill is the outer shipment's alone.
@@ -171,7 +169,7 @@ async fn change(checkout: &Checkout<'_>, id: Uid, action: ShipmentAction) -> Flo
         ordered_from: None,
         ..after.tracking
     });
-    let packed = ReadView::of(checkout.rows.as_ref())?.shipments_inside(id)?;
+    let packed = checkout.view()?.shipments_inside(id)?;
     for inner_id in packed {
         let (inner, version) = read::<Shipment>(checkout, inner_id).await?;
         if inner.packed_with.is_some() {

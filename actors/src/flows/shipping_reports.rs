@@ -41,11 +41,11 @@ pub(super) async fn report_step(checkout: &Checkout<'_>, order: &Order, decided:
         revise(checkout, order.id, decided).await?
     } else {
         // Each payment of a presale is declared only once.
-        reports_of(&ReadView::of(checkout.rows.as_ref())?, order.id)?.into_iter().map(|(_, payment)| payment).collect()
+        reports_of(&checkout.view()?, order.id)?.into_iter().map(|(_, payment)| payment).collect()
     };
     let payments: Vec<Uid> = order.receipt_sources().map(|source| source.payment).collect();
     for payment in payments.into_iter().filter(|payment| !reported.contains(payment)) {
-        let Some(app_id) = reporting_app(&ReadView::of(checkout.rows.as_ref())?, &rules, payment)? else { continue };
+        let Some(app_id) = reporting_app(&checkout.view()?, &rules, payment)? else { continue };
         let report = ShippingReport::new(order.id, payment.into(), app_id, checkout.now_ms);
         create(checkout, checkout.ids.next(checkout.now_ms, checkout.reign), &report, decided).await?;
     }
@@ -57,7 +57,7 @@ pub(super) async fn revise(checkout: &Checkout<'_>, order: OrderId, decided: &mu
     if !checkout.applied_rules()?.reports_shipments() {
         return Ok(Vec::new());
     }
-    let reports = reports_of(&ReadView::of(checkout.rows.as_ref())?, order)?;
+    let reports = reports_of(&checkout.view()?, order)?;
     let action = ShippingReportAction::Revise { now_ms: checkout.now_ms };
     let mut payments = Vec::new();
     for (id, payment) in reports {

@@ -5,12 +5,11 @@ use agora_domain::{Rejection, SkuCommand, SkuId, claim::SKU_CODES, transaction::
 use crate::{
     checkout::{Checkout, Decided, FlowResult},
     flows::{documents::take_name, products::change_terms},
-    read::ReadView,
 };
 
 pub(super) async fn change(checkout: &Checkout<'_>, sku: SkuId, code: &str) -> FlowResult<Decided> {
     let mut decided = Decided::nothing(Outcome::Sku(sku), 0);
-    let is_own = ReadView::of(checkout.rows.as_ref())?.sku_by_code(code)?.is_some_and(|known| known.id == sku);
+    let is_own = checkout.view()?.sku_by_code(code)?.is_some_and(|known| known.id == sku);
     if !is_own {
         let taken = |owner| Rejection::CodeTaken { code: code.to_owned(), owner: SkuId(owner) };
         take_name(checkout, SKU_CODES, code, sku.0, taken, &mut decided).await?;

@@ -18,7 +18,6 @@ use crate::{
         documents::{self, written},
         units::move_units,
     },
-    read::ReadView,
 };
 
 /// Realm of the claims that number the repairs. Two checks that have seen the same difference need
@@ -36,7 +35,7 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &DocumentRequest) 
     } else if let Some((id, check)) = written(&decided)? {
         repair(checkout, id, &check, &mut decided).await?;
     } else if let (Some((_, alert)), None) = (written::<StockAlert>(&decided)?, request.id) {
-        let previous = ReadView::of(checkout.rows.as_ref())?.latest::<StockAlert>(StockAlert::of(alert.sku_id))?;
+        let previous = checkout.view()?.latest::<StockAlert>(StockAlert::of(alert.sku_id))?;
         if let Some((previous, _)) = previous {
             documents::perform::<StockAlert>(checkout, previous, &AlertAction::Close, &mut decided).await?;
         }
@@ -49,7 +48,7 @@ async fn withhold(checkout: &Checkout<'_>, policy: &SafetyPolicy, decided: &mut 
         return Ok(());
     }
     // The policy was granted after its previous change had been applied, so the row is up to date.
-    let sku = ReadView::of(checkout.rows.as_ref())?.sku(policy.sku_id)?;
+    let sku = checkout.view()?.sku(policy.sku_id)?;
     let sku = sku.ok_or_else(|| failed(format!("{} has a safety policy but no row", policy.sku_id)))?;
     let mut levels: BTreeMap<_, _> = sku.locations().iter().map(|stock| (stock.location, (stock.safety, 0))).collect();
     for level in &policy.locations {

@@ -12,7 +12,6 @@ use serde_json::json;
 use crate::{
     checkout::{Checkout, Decided, FlowResult},
     flows::{order_steps::add_step, refund_creation, refunds::limit_of, rule_checks::refuse},
-    read::ReadView,
 };
 
 pub(super) async fn correct_tax(
@@ -24,7 +23,7 @@ pub(super) async fn correct_tax(
     let mut decided = Decided::nothing(Outcome::Order(id), 0);
     let order = Box::pin(add_step(checkout, id, OrderCommand::Use, &mut decided)).await?.before;
     let rules = checkout.applied_rules()?;
-    let plan = ReadView::of(checkout.rows.as_ref())?.tax_plan(&order, &rules)?;
+    let plan = checkout.view()?.tax_plan(&order, &rules)?;
 
     let has_net_prices = order.bill().is_some_and(|bill| !bill.settings.prices_include_tax);
     let keeps_tax = plan.refund.is_some() && refund_by.is_none();

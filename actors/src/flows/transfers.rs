@@ -1,7 +1,7 @@
 //! Flows of transfers. The document decides each step, and its units move in the same transaction.
 
 use agora_domain::{
-    document::{DocumentBody, DocumentOperation},
+    document::DocumentBody,
     sku::StockHolder,
     stock::{Transfer, TransferAction, TransferCommand},
     transaction::Outcome,
@@ -11,7 +11,7 @@ use crate::{
     checkout::{Checkout, Decided, FlowResult},
     flows::{
         document_grants::failed,
-        documents::{begin_with, create, json_of},
+        documents::{begin_with, create},
         units::move_units,
     },
 };
@@ -27,8 +27,7 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &TransferCommand) 
         }
         TransferCommand::Step { transfer: id, if_version, step, by } => {
             let action = TransferAction { step: step.clone(), by: by.clone(), now_ms: checkout.now_ms };
-            let operation = DocumentOperation::Perform(json_of(&action)?);
-            let (before, decided) = begin_with::<Transfer>(checkout, *id, *if_version, operation).await?;
+            let (before, decided) = begin_with::<Transfer>(checkout, *id, *if_version, &action).await?;
             let (after, _) = before.clone().perform(action).map_err(|refusal| failed(refusal.detail))?;
             (*id, by, after.moves_since(&before), decided)
         }

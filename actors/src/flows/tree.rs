@@ -52,7 +52,7 @@ pub(super) async fn hold_ancestors(
     }
     // Whatever was put below the moved document has used it, and is therefore in the journal.
     journal_applied(checkout).await?;
-    let view = checkout.rows.view().map_err(|error| failed(error.to_string()))?;
+    let view = checkout.rows.view()?;
     let levels_max = TREE_LEVELS_MAX - above.len();
     match levels(view.as_ref(), rules, id, levels_max).map_err(|error| failed(error.to_string()))? {
         None => {

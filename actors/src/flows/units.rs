@@ -22,7 +22,6 @@ use crate::{
         document_grants::use_document,
     },
     grant::Grant,
-    read::ReadView,
     rules::ShopRules,
 };
 
@@ -88,7 +87,7 @@ pub(super) async fn allocate(
     let mut awaited = BTreeMap::new();
     for &(sku, _) in demand.units.iter().filter(|_| !demand.is_awaited) {
         if rules.policies.contains_key(&sku) || checkout.handling_of(sku)?.can_backorder.is_some() {
-            awaited.insert(sku, ReadView::of(checkout.rows.as_ref())?.quota_used(QuotaKey::Awaited(sku))?);
+            awaited.insert(sku, checkout.view()?.quota_used(QuotaKey::Awaited(sku))?);
         }
     }
     let locations = use_locations(checkout, demand.only.and_then(LocationId::document)).await?;

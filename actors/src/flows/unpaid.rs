@@ -24,7 +24,6 @@ use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt, Undecided},
     flows::{agents::restocks, document_grants::failed, holdings::present_limits, quotas::change_quotas},
     network::network_of,
-    read::ReadView,
     rules::ShopRules,
 };
 
@@ -59,7 +58,7 @@ impl UnpaidCounter {
             (Some(_), None) => (Uid::hash_of(format!("{account} {network}").as_bytes()), UNPAID_ORDERS_MAX),
             (None, _) => (account.0, UNPAID_ORDERS_MAX),
         };
-        let unpaid = ReadView::of(checkout.rows.as_ref())?.quota_used(QuotaKey::UnpaidOrders(id))?;
+        let unpaid = checkout.view()?.quota_used(QuotaKey::UnpaidOrders(id))?;
         if unpaid >= limit {
             return Err(Halt::Undecided(Undecided::TooManyUnpaid(too_many_unpaid(unpaid, limit, is_guest))));
         }
@@ -78,7 +77,7 @@ impl UnpaidCounter {
         supplies: impl Iterator<Item = HeldSupply>,
     ) -> FlowResult<()> {
         let Some(network) = self.network else { return Ok(()) };
-        let view = ReadView::of(checkout.rows.as_ref())?;
+        let view = checkout.view()?;
         for supply in supplies {
             if let Some(refusal) = view.abandoned_refusal(rules, AbandonedHolds { network, supply }, checkout.now_ms)? {
                 return Err(Halt::Undecided(Undecided::TooManyUnpaid(refusal)));
@@ -125,7 +124,7 @@ impl UnpaidCounter {
             else {
                 continue;
             };
-            if ReadView::of(checkout.rows.as_ref())?.quota_used(quota)? + units > share {
+            if checkout.view()?.quota_used(quota)? + units > share {
                 limits.extend([(quota, u64::MAX), (QuotaKey::NetworkUnits(network, sku), units)]);
             }
         }
@@ -181,7 +180,7 @@ fn abandoned_shares(
     order: &Order,
     is_long: bool,
 ) -> FlowResult<UnpaidQuotas> {
-    let (view, mut shares) = (ReadView::of(checkout.rows.as_ref())?, UnpaidQuotas::new());
+    let (view, mut shares) = (checkout.view()?, UnpaidQuotas::new());
     let (Some(VisitorOrder { network: Some(network), .. }), holdings) = (order.visitor(), order.holdings()) else {
         return Ok(shares);
     };
@@ -229,7 +228,7 @@ pub(super) fn would_exceed_share(checkout: &Checkout<'_>, order: &Order) -> Flow
     if counted.is_empty() || order.restock_of().is_some() || rules.checkout.unpaid_share_max_bps.is_none() {
         return Ok(false);
     }
-    let view = ReadView::of(checkout.rows.as_ref())?;
+    let view = checkout.view()?;
     for (sku, units) in order.holdings().units() {
         let quota = QuotaKey::UnpaidUnits(sku);
         if !counted.contains_key(&quota)
@@ -272,10 +271,7 @@ fn unit_limits(checkout: &Checkout<'_>, rules: &ShopRules, quotas: &UnpaidQuotas
     let mut limits = BTreeMap::new();
     for quota in quotas.keys().filter(|_| rules.checkout.unpaid_share_max_bps.is_some()) {
         if let QuotaKey::UnpaidUnits(sku) = *quota {
-            limits.insert(
-                *quota,
-                ReadView::of(checkout.rows.as_ref())?.unpaid_units_max(rules, sku, checkout.handling_of(sku)?)?,
-            );
+            limits.insert(*quota, checkout.view()?.unpaid_units_max(rules, sku, checkout.handling_of(sku)?)?);
         }
     }
     Ok(limits)
@@ -287,7 +283,7 @@ fn network_limits(checkout: &Checkout<'_>, rules: &ShopRules, quotas: &UnpaidQuo
     let mut limits = BTreeMap::new();
     for (&quota, &units) in quotas {
         let QuotaKey::NetworkUnits(_, sku) = quota else { continue };
-        let view = ReadView::of(checkout.rows.as_ref())?;
+        let view = checkout.view()?;
         let share = view.unpaid_units_max(rules, sku, checkout.handling_of(sku)?)?;
         if view.quota_used(quota)? > share {
             return Err(Halt::Undecided(Undecided::TooManyUnpaid(network_holds_too_much(sku))));

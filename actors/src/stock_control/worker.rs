@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Duration};
 use agora_apply::TransactionResult;
 use agora_domain::{
     Command, Document,
-    document::{DocumentBody, DocumentOperation, DocumentRequest, state::UnreadableBody, to_json},
+    document::{DocumentBody, DocumentRequest, state::UnreadableBody},
     people::{Actor, Requester},
 };
 use tokio::time::sleep;
@@ -75,15 +75,12 @@ impl StockWorker {
     }
 
     pub(super) async fn create<T: DocumentBody>(&self, body: &T) -> WorkResult {
-        let operation = DocumentOperation::Create(to_json(body)?);
-        self.write(DocumentRequest { kind: T::KIND.number, id: None, if_version: None, operation }).await
+        self.write(DocumentRequest::create(body)).await
     }
 
     /// Performs an action, unless the document has changed since it was read.
     pub(super) async fn perform<T: DocumentBody>(&self, document: &Document, action: &T::Action) -> WorkResult {
-        let operation = DocumentOperation::Perform(to_json(action)?);
-        let (id, if_version) = (Some(document.id), Some(document.version));
-        self.write(DocumentRequest { kind: T::KIND.number, id, if_version, operation }).await
+        self.write(DocumentRequest::perform::<T>(document.id, action).if_version(document.version)).await
     }
 
     /// Returns when the request is applied or refused. Only the end of the epoch limits the wait:

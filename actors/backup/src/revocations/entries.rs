@@ -97,7 +97,7 @@ fn correct_card(
 fn changes_of(view: &ReadView, writes: Vec<RepeatedWrite>) -> Result<Option<Vec<Change>>> {
     let mut changes = Vec::new();
     for (kind, id, operation) in writes {
-        let request = DocumentRequest { kind, id: Some(id), if_version: None, operation };
+        let request = DocumentRequest::of_kind(kind, Some(id), operation);
         if required_level(&request) > view.state().feature_level {
             return Ok(None);
         }

@@ -242,7 +242,7 @@ impl Withdrawal {
     /// Returns the request for a step, to be sent as [`crate::Command::Document`].
     pub fn request(id: Uid, step: &WithdrawalStep) -> DocumentRequest {
         let operation = DocumentOperation::Perform(json!(step).to_string());
-        DocumentRequest { kind: Self::KIND.number, id: Some(id), if_version: None, operation }
+        DocumentRequest::of_kind(Self::KIND.number, Some(id), operation)
     }
 
     /// Returns the request by which the lane or a callback reports about a number.

@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    document::{DocumentBody, DocumentKind, DocumentOperation, DocumentRequest, NoAction, TERMS_LEVEL, to_json},
+    document::{DocumentBody, DocumentKind, DocumentRequest, NoAction, TERMS_LEVEL},
     id::{OrderId, Uid, as_text},
     people::{AuditTopic, Permission},
 };
@@ -25,9 +25,7 @@ impl ExceptionConsent {
     }
 
     pub fn put(&self) -> DocumentRequest {
-        let id = Some(Self::id_of(self.order_id));
-        let operation = DocumentOperation::Put(to_json(self).expect("a consent has no map"));
-        DocumentRequest { kind: Self::KIND.number, id, if_version: Some(0), operation }
+        DocumentRequest::put(Self::id_of(self.order_id), self).if_version(0)
     }
 }
 

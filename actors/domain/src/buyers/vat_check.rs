@@ -7,10 +7,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    document::{
-        CodedRefusal, DocumentBody, DocumentKind, DocumentOperation, DocumentRequest, Due, ListKey, PersonalData,
-        TERMS_LEVEL, to_json,
-    },
+    document::{CodedRefusal, DocumentBody, DocumentKind, DocumentRequest, Due, ListKey, PersonalData, TERMS_LEVEL},
     id::{OrderId, Uid},
     people::{AuditTopic, Permission},
     time::{DAY_MS, Timestamp},
@@ -129,8 +126,7 @@ impl VatCheck {
     /// Returns the request that stores it as the check of an order. A new one replaces version 0.
     pub fn put_for(self, order: OrderId, version: u64) -> DocumentRequest {
         let copy = Self { order_id: Some(order.to_string()), code: None, name_marks: Vec::new(), ..self };
-        let operation = DocumentOperation::Put(to_json(&copy).expect("a check has no map"));
-        DocumentRequest { kind: Self::KIND.number, id: Some(Self::id_of(order)), if_version: Some(version), operation }
+        DocumentRequest::put(Self::id_of(order), &copy).if_version(version)
     }
 }
 

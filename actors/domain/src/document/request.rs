@@ -47,6 +47,15 @@ impl DocumentRequest {
         Self { kind, id, if_version: None, operation }
     }
 
+    /// Returns the size of the content, patch or action.
+    pub fn json_bytes(&self) -> usize {
+        use DocumentOperation::{Create, Patch, Perform, ProcessDue, Put, Remove};
+        match &self.operation {
+            Create(json) | Patch(json) | Perform(json) | Put(json) => json.len(),
+            Remove | ProcessDue { .. } => 0,
+        }
+    }
+
     /// Makes the request fail unless the document has this version. `None` accepts any.
     pub fn if_version(self, version: impl Into<Option<u64>>) -> Self {
         Self { if_version: version.into(), ..self }

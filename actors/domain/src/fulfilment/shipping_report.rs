@@ -11,8 +11,7 @@ use super::carrier::{CarrierCode, TrackingNo};
 use crate::{
     calls::{CallAttempts, DEAD_LETTERS},
     document::{
-        AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, DocumentOperation, DocumentRequest, Due,
-        ListKey, PersonalData, to_json,
+        AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, DocumentRequest, Due, ListKey, PersonalData,
     },
     id::{OrderId, PrefixedId, as_text},
     payments::Payment,
@@ -89,8 +88,7 @@ pub enum Handover {
 
 impl ShippingReportAction {
     pub fn request(&self, id: DocumentId<ShippingReport>) -> DocumentRequest {
-        let operation = DocumentOperation::Perform(to_json(self).unwrap_or_default());
-        DocumentRequest { kind: ShippingReport::KIND.number, id: Some(id.uid()), if_version: None, operation }
+        DocumentRequest::perform::<ShippingReport>(id.uid(), self)
     }
 }
 

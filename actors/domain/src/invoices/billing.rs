@@ -10,8 +10,7 @@ use crate::{
     address::Address,
     command::NAME_CHARS_MAX,
     document::{
-        AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, DocumentOperation, DocumentRequest, ListKey, NoAction,
-        PersonalData, to_json,
+        AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, DocumentRequest, ListKey, NoAction, PersonalData,
     },
     form,
     id::{OrderId, as_text},
@@ -165,8 +164,7 @@ impl OrderBilling {
 
     /// Returns the request that replaces a version, which is 0 if the order has no such document.
     pub fn put(&self, version: u64) -> DocumentRequest {
-        let operation = DocumentOperation::Put(to_json(self).expect("billing data has no map"));
-        DocumentRequest { kind: Self::KIND.number, id: Some(self.order_id.0), if_version: Some(version), operation }
+        DocumentRequest::put(self.order_id.0, self).if_version(version)
     }
 }
 

@@ -11,7 +11,7 @@
 use agora_domain::{
     Change, Currency, DocumentEvent, Money, OrderId, Rejection, Uid,
     agents::{AgentBalance, BalanceCause, BalanceEntry, BalanceSource},
-    document::{DocumentBody, DocumentOperation, DocumentRequest, state::parse_body},
+    document::{DocumentRequest, state::parse_body},
     ledger::{LedgerAccount, Leg},
     time::Timestamp,
 };
@@ -22,7 +22,6 @@ use crate::{
         document_grants::{again_if_refused, failed},
         documents,
     },
-    read::ReadView,
 };
 
 /// Moves a commission from `CommissionFrozen` to the balance, where it first settles what is owed.
@@ -87,7 +86,7 @@ impl BalanceBooking {
             Change::Document(changed, event) if *changed == id => Some(event.as_ref()),
             _ => None,
         });
-        let view = ReadView::of(checkout.rows.as_ref())?;
+        let view = checkout.view()?;
         let (balance, version) = if let Some(DocumentEvent::Written { body, version, .. }) = written {
             (parse_body(id, body), version - 1)
         } else if let Some(stored) = view.document::<AgentBalance>(id.into())? {
@@ -139,9 +138,7 @@ impl BalanceBooking {
         // transaction comes between them, the new request fails like any other.
         decided.changes.retain(|change| !matches!(change, Change::Document(changed, _) if *changed == id));
         decided.grants.documents.retain(|grant| grant.id != id.0 || grant.events.is_empty());
-        let operation = DocumentOperation::Put(documents::json_of(&self.balance)?);
-        let (kind, if_version) = (AgentBalance::KIND.number, Some(self.version));
-        let request = DocumentRequest { kind, id: Some(id), if_version, operation };
+        let request = DocumentRequest::put(id, &self.balance).if_version(self.version);
         documents::write_also(checkout, id, &request, decided).await.map_err(|halt| again_if_refused(halt, id))?;
         for entry in &self.entries {
             let entry_id = checkout.ids.next(entry.booked_at.ms(), checkout.reign);

@@ -29,7 +29,7 @@ use crate::{
         order_steps::add_step,
         rule_checks::refuse,
     },
-    read::{OrderFilter, ReadView},
+    read::OrderFilter,
 };
 
 /// Time by which an open case, refund or dispute postpones a release, in milliseconds.
@@ -66,8 +66,7 @@ pub(super) async fn follow_order(
         let may_be_exchanged = (is_payment || !moved.is_empty()) && !after.cases().is_empty();
         if level.level == 0 && may_be_exchanged && checkout.journal.feature_level() >= TERMS_LEVEL {
             let rules = checkout.applied_rules()?;
-            new.forfeited =
-                ReadView::of(checkout.rows.as_ref())?.forfeited_credit(after, moved, rules.pricing.set())?;
+            new.forfeited = checkout.view()?.forfeited_credit(after, moved, rules.pricing.set())?;
         }
 
         new = new.follow(after, &level, checkout.now_ms);
@@ -194,7 +193,7 @@ fn returns_end_ms(checkout: &Checkout<'_>, orders: &[Arc<Order>], at_ms: i64) ->
         return Ok(None);
     }
 
-    let window = ReadView::of(checkout.rows.as_ref())?.return_window(orders, &rules.checkout, at_ms)?;
+    let window = checkout.view()?.return_window(orders, &rules.checkout, at_ms)?;
     // A request of the last moment is decided before the release.
     let end_ms = window.until.map_or(at_ms + POSTPONEMENT_MS, |until| until.ms() + MINUTE_MS);
 
@@ -207,7 +206,7 @@ fn returns_end_ms(checkout: &Checkout<'_>, orders: &[Arc<Order>], at_ms: i64) ->
 }
 
 fn replacements(checkout: &Checkout<'_>, order: &Order) -> FlowResult<Vec<OrderId>> {
-    let (view, mut ids) = (ReadView::of(checkout.rows.as_ref())?, Vec::new());
+    let (view, mut ids) = (checkout.view()?, Vec::new());
     for hold in order.cases() {
         let case = view.content::<Aftersale>(hold.case)?.filter(|case| case.order_id == order.id);
         ids.extend(case.and_then(|case| case.replacement_order_id));
@@ -216,13 +215,13 @@ fn replacements(checkout: &Checkout<'_>, order: &Order) -> FlowResult<Vec<OrderI
 }
 
 fn stored(checkout: &Checkout<'_>, id: Uid) -> FlowResult<Option<(Commission, u64)>> {
-    let document = ReadView::of(checkout.rows.as_ref())?.document(DocumentId::<Commission>::from(id))?;
+    let document = checkout.view()?.document(DocumentId::<Commission>::from(id))?;
     let Some(document) = document else { return Ok(None) };
-    Ok(Some((document.read().map_err(|error| failed(error.to_string()))?, document.version)))
+    Ok(Some((document.read()?, document.version)))
 }
 
 fn flags(checkout: &Checkout<'_>, order: &Order, agent: Uid) -> FlowResult<Vec<CommissionFlag>> {
-    let view = ReadView::of(checkout.rows.as_ref())?;
+    let view = checkout.view()?;
     let Some(agent) = view.content::<Agent>(agent)? else { return Ok(Vec::new()) };
     let Some(own) = view.content::<Customer>(agent.customer_id.0)? else { return Ok(Vec::new()) };
     let identities: Vec<_> = view.identities(agent.customer_id)?.into_iter().map(|(_, one)| one).collect();

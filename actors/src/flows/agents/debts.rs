@@ -19,7 +19,6 @@ use super::balances::BalanceBooking;
 use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt},
     flows::{document_grants::failed, documents, wallets::change_account},
-    read::ReadView,
 };
 
 /// `orders` has the changed orders before and after the transaction.
@@ -53,7 +52,7 @@ async fn from_refund(
     granted: &OrderRefund,
     decided: &mut Decided,
 ) -> FlowResult<()> {
-    let Some(agent) = ReadView::of(checkout.rows.as_ref())?.buying_agent(order)? else { return Ok(()) };
+    let Some(agent) = checkout.view()?.buying_agent(order)? else { return Ok(()) };
     let written = documents::all_written::<Refund>(decided)?.into_iter().find(|(written, _)| *written == granted.id);
     let Some((id, mut refund)) = written else { return Ok(()) };
     let is_paid_by_shop = matches!(refund.cause, RefundCause::Request | RefundCause::Cancellation);
@@ -125,8 +124,8 @@ async fn rewrite(checkout: &Checkout<'_>, id: Uid, refund: Refund, decided: &mut
 
 async fn from_wallet(checkout: &Checkout<'_>, balance: &AgentBalance, decided: &mut Decided) -> FlowResult<()> {
     let id = balance.agent_id.uid();
-    let agent = ReadView::of(checkout.rows.as_ref())?.content::<Agent>(id)?;
-    let minor = ReadView::of(checkout.rows.as_ref())?.withdrawn_in_wallet_minor(balance)?.min(balance.owed_minor);
+    let agent = checkout.view()?.content::<Agent>(id)?;
+    let minor = checkout.view()?.withdrawn_in_wallet_minor(balance)?.min(balance.owed_minor);
     let Some(agent) = agent.filter(|_| minor > 0) else { return Ok(()) };
 
     let deduction = AccountCommand::Adjust { amount: balance.money(-minor), reason: balance.agent_id.to_string() };

@@ -6,7 +6,7 @@ use agora_domain::{
         Agent, AgentDelivery, AgentDeliveryLine, AgentDeliveryStatus, AgentDeliveryStep, AgentDeliveryUnits,
         AgentMoveCause, AgentMoveKind, AgentStockRequest, NewAgentDelivery,
     },
-    document::{CodedRefusal, DocumentBody, DocumentId, DocumentOperation},
+    document::{CodedRefusal, DocumentBody, DocumentId},
     stock::units_of,
     transaction::Outcome,
 };
@@ -15,10 +15,9 @@ use super::stock::{cause_of, check_active, count, known_sku, move_agent_units};
 use crate::{
     checkout::{Checkout, Decided, FlowResult},
     flows::{
-        documents::{begin_with, create, json_of},
+        documents::{begin_with, create},
         rule_checks::refuse,
     },
-    read::ReadView,
 };
 
 pub(in crate::flows) async fn request(checkout: &Checkout<'_>, request: &AgentStockRequest) -> FlowResult<Decided> {
@@ -71,13 +70,12 @@ async fn finish(
     step: &AgentDeliveryStep,
 ) -> FlowResult<Decided> {
     // The owner never changes. It is checked first, so that no refusal reveals the status.
-    let owner = ReadView::of(checkout.rows.as_ref())?.content::<AgentDelivery>(id)?.map(|delivery| delivery.agent_id);
+    let owner = checkout.view()?.content::<AgentDelivery>(id)?.map(|delivery| delivery.agent_id);
     if owner != Some(agent) {
         let id = DocumentId::<AgentDelivery>::from(id).to_string();
         return Err(refuse(checkout, CodedRefusal::not_found(AgentDelivery::KIND.name, &id)));
     }
-    let operation = DocumentOperation::Perform(json_of(step)?);
-    let (delivery, mut decided) = begin_with::<AgentDelivery>(checkout, id, None, operation).await?;
+    let (delivery, mut decided) = begin_with::<AgentDelivery>(checkout, id, None, step).await?;
     let kind = match step {
         AgentDeliveryStep::Ship { .. } => AgentMoveKind::Shipped,
         AgentDeliveryStep::Cancel => AgentMoveKind::Released,

@@ -12,7 +12,6 @@ use super::{commissions, debts, restocks};
 use crate::{
     checkout::{Checkout, Decided, FlowResult},
     flows::order_steps::{add_step, changed_order},
-    read::ReadView,
 };
 
 /// Whether a transaction changes an order with agents, a restock or a replacement, or refunds an order
@@ -33,7 +32,7 @@ pub(in crate::flows) async fn book(checkout: &Checkout<'_>, decided: &mut Decide
     // The exchange of a replacement may leave the order that has the credit unchanged.
     for order in &moved {
         let Some(exchange) = order.replaces() else { continue };
-        let first = ReadView::of(checkout.rows.as_ref())?.order_with_originals(exchange.order)?.pop();
+        let first = checkout.view()?.order_with_originals(exchange.order)?.pop();
         let first = first.filter(|first| first.has_credit() && orders.iter().all(|(known, _)| known.id != first.id));
         if let Some(first) = first {
             let held = Box::pin(add_step(checkout, first.id, OrderCommand::Use, decided)).await?;

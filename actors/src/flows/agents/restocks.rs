@@ -20,7 +20,6 @@ use super::stock::{cause_of, move_agent_units};
 use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt},
     flows::document_grants::failed,
-    read::ReadView,
     rules::ShopRules,
 };
 
@@ -36,7 +35,7 @@ pub(in crate::flows) fn unpaid_limits(
 ) -> FlowResult<Vec<(QuotaKey, u64)>> {
     let is_limited = order.restock_of().is_some() && !order.held;
     let Some(share_bps) = rules.agents.unpaid_restocks_max_bps.filter(|_| is_limited) else { return Ok(Vec::new()) };
-    let view = ReadView::of(checkout.rows.as_ref())?;
+    let view = checkout.view()?;
 
     let mut limits = Vec::new();
     for (quota, units) in order.unpaid_quotas() {
@@ -105,7 +104,7 @@ fn difference(
 fn open_returns(checkout: &Checkout<'_>, order: &Order, decided: &Decided) -> FlowResult<Vec<Uid>> {
     let mut returns = Vec::new();
     for hold in order.cases().into_iter().filter(|hold| hold.is_open) {
-        let stored = ReadView::of(checkout.rows.as_ref())?.content::<Aftersale>(hold.case)?;
+        let stored = checkout.view()?.content::<Aftersale>(hold.case)?;
         if stored.or_else(|| new_case(hold.case, decided)).is_some_and(|case| case.kind.needs_goods()) {
             returns.push(hold.case);
         }

@@ -3,7 +3,7 @@
 use agora_domain::{
     Rejection, Sku, SkuId, Uid,
     agents::{Agent, AgentCount, AgentMoveCause, AgentMoveKind, AgentStock, inactive_agent},
-    document::{CodedRefusal, DocumentBody, DocumentId, DocumentOperation, DocumentRequest, RefusalCode},
+    document::{CodedRefusal, DocumentId, DocumentRequest, RefusalCode},
     transaction::Outcome,
 };
 use serde_json::json;
@@ -12,10 +12,9 @@ use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt},
     flows::{
         document_grants::again_if_refused,
-        documents::{self, json_of},
+        documents::{self},
         rule_checks::refuse,
     },
-    read::ReadView,
 };
 
 pub(super) fn cause_of(checkout: &Checkout<'_>, kind: AgentMoveKind) -> AgentMoveCause {
@@ -54,8 +53,7 @@ async fn write_stock(
     let (id, movement_id) =
         (AgentStock::id_of(stock.agent_id, stock.sku_id), checkout.ids.next(checkout.now_ms, checkout.reign));
     let movement = stock.record(movement_id, units, cause).map_err(|why| refuse(checkout, why))?;
-    let operation = DocumentOperation::Put(json_of(&stock)?);
-    let request = DocumentRequest { kind: AgentStock::KIND.number, id: Some(id), if_version: Some(version), operation };
+    let request = DocumentRequest::put(id, &stock).if_version(version);
     documents::write_also(checkout, id, &request, decided).await.map_err(|halt| again_if_refused(halt, id))?;
     documents::create(checkout, movement_id, &movement, decided).await
 }
@@ -68,7 +66,7 @@ pub(super) async fn check_active(checkout: &Checkout<'_>, id: Uid) -> FlowResult
 /// Returns a SKU that a request names. To an agent, one that is not on sale exists only if the agent
 /// has had it in stock, because responses show its name.
 pub(super) fn known_sku(checkout: &Checkout<'_>, agent: DocumentId<Agent>, id: SkuId) -> FlowResult<Sku> {
-    let view = ReadView::of(checkout.rows.as_ref())?;
+    let view = checkout.view()?;
     let missing = || Halt::Refuse(Rejection::SkusNotFound(vec![id]), view.index());
     let sku = view.sku(id)?.ok_or_else(missing)?;
     let is_known = !checkout.requester.actor.is_buyer()

@@ -9,7 +9,7 @@ use agora_domain::{
     AccountId, Rejection, Uid,
     agents::{ANCESTORS_MAX, Agent, AgentAction, AgentEdit, AgentSettings, AgentStatus, NewAgent, TeamRequest},
     buyers::{Customer, CustomerAction},
-    document::{CodedRefusal, DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey, RefusalCode},
+    document::{CodedRefusal, DocumentBody, DocumentId, DocumentRequest, ListKey, RefusalCode},
     id::PrefixedId,
     transaction::Outcome,
 };
@@ -20,7 +20,7 @@ use crate::{
     flows::{
         buyers::{check_approved, open_account},
         document_grants::{again_if_refused, failed, use_document},
-        documents::{begin_with, create, json_of, perform, perform_on, write_also, written},
+        documents::{begin_with, create, perform, perform_on, write_also, written},
         rule_checks::refuse,
     },
     read::ReadView,
@@ -65,7 +65,7 @@ struct AccountHolder {
 
 impl AccountHolder {
     fn read(checkout: &Checkout<'_>, id: AccountId) -> FlowResult<Self> {
-        let rows = ReadView::of(checkout.rows.as_ref())?;
+        let rows = checkout.view()?;
         let index = rows.index();
         let name = rows.customer_name(id)?.ok_or(Halt::Refuse(Rejection::AccountNotFound(id), index))?;
         let (customer, version) = versioned(&rows, id.0)?.unwrap_or_else(|| (Customer::of_account(id), 0));
@@ -104,8 +104,7 @@ impl AccountHolder {
         }
         let mut customer = self.customer.clone();
         (customer.agent_id, customer.referrer_id) = (agent_id, referrer_id);
-        let operation = DocumentOperation::Put(json_of(&customer)?);
-        let request = DocumentRequest { kind: Customer::KIND.number, id: Some(id), if_version: Some(0), operation };
+        let request = DocumentRequest::put(id, &customer).if_version(0);
         write_also(checkout, id, &request, decided).await.map_err(|halt| again_if_refused(halt, id))
     }
 
@@ -126,7 +125,7 @@ impl AccountHolder {
 
 fn versioned<T: DocumentBody>(rows: &ReadView, id: Uid) -> FlowResult<Option<(T, u64)>> {
     let Some(document) = rows.document::<T>(id.into())? else { return Ok(None) };
-    Ok(Some((document.read().map_err(|error| failed(error.to_string()))?, document.version)))
+    Ok(Some((document.read()?, document.version)))
 }
 
 async fn appoint(checkout: &Checkout<'_>, new: &NewAgent, tier: Option<&str>, is_at_top: bool) -> FlowResult<Decided> {
@@ -152,8 +151,7 @@ async fn apply(checkout: &Checkout<'_>, new: &NewAgent, application: &str) -> Fl
     let Some(id) = person.customer.agent_id else { return add(checkout, &person, agent).await };
     let action =
         AgentAction::ApplyAgain { name: agent.name, application: agent.application, by: agent.changed_by, parent_id };
-    let (before, mut decided) =
-        begin_with::<Agent>(checkout, id.uid(), None, DocumentOperation::Perform(json_of(&action)?)).await?;
+    let (before, mut decided) = begin_with::<Agent>(checkout, id.uid(), None, &action).await?;
     if let Some(parent) = parent_id.filter(|_| parent_id != before.parent_id) {
         check_approved(checkout, parent)?;
     }
@@ -168,12 +166,11 @@ async fn add(checkout: &Checkout<'_>, person: &AccountHolder, agent: Agent) -> F
     }
     let id = checkout.ids.next(checkout.now_ms, checkout.reign);
     let mut decided = Decided::nothing(Outcome::Document(id), 0);
-    let is_first = ReadView::of(checkout.rows.as_ref())?.latest::<Agent>(ListKey::ALL)?.is_none();
+    let is_first = checkout.view()?.latest::<Agent>(ListKey::ALL)?.is_none();
     if is_first {
         decided.grants.rules = Some(checkout.change_rules().await?);
-        let (kind, settings) = (AgentSettings::KIND.number, AgentSettings::KIND.only_id());
-        let operation = DocumentOperation::Patch(json!({"enabled": true}).to_string());
-        let request = DocumentRequest { kind, id: Some(settings), if_version: None, operation };
+        let settings = AgentSettings::KIND.only_id();
+        let request = DocumentRequest::patch::<AgentSettings>(settings, &json!({"enabled": true}));
         write_also(checkout, settings, &request, &mut decided).await?;
     }
     person.set_agents(checkout, Some(id.into()), agent.referrer(), &mut decided).await?;
@@ -182,8 +179,7 @@ async fn add(checkout: &Checkout<'_>, person: &AccountHolder, agent: Agent) -> F
 }
 
 async fn change(checkout: &Checkout<'_>, id: Uid, if_version: Option<u64>, edit: &AgentEdit) -> FlowResult<Decided> {
-    let operation = DocumentOperation::Perform(json_of(&AgentAction::Edit(edit.clone()))?);
-    let (before, mut decided) = begin_with::<Agent>(checkout, id, if_version, operation).await?;
+    let (before, mut decided) = begin_with::<Agent>(checkout, id, if_version, &AgentAction::Edit(edit.clone())).await?;
     AccountHolder::read(checkout, before.customer_id)?.check_tier(edit.tier.as_deref())?;
     update_applicant(checkout, &before, &mut decided).await?;
     Ok(decided)
@@ -202,8 +198,7 @@ async fn move_below(
     parent_id: Option<DocumentId<Agent>>,
     action: &AgentAction,
 ) -> FlowResult<Decided> {
-    let operation = DocumentOperation::Perform(json_of(action)?);
-    let (before, mut decided) = begin_with::<Agent>(checkout, id, None, operation).await?;
+    let (before, mut decided) = begin_with::<Agent>(checkout, id, None, action).await?;
     if let Some(parent) = parent_id.filter(|_| parent_id != before.parent_id) {
         check_approved(checkout, parent)?;
         if before.is_approved() {
@@ -229,7 +224,7 @@ async fn hold_ancestors(
         }
         let grant = use_document(checkout, Agent::KIND.number, ancestor.uid()).await?;
         let document = grant.terms.as_ref().ok_or_else(|| failed(format!("{ancestor} has no content")))?;
-        let above = document.read::<Agent>().map_err(|error| failed(error.to_string()))?.parent_id;
+        let above = document.read::<Agent>()?.parent_id;
         decided.grants.documents.push(grant);
         let Some(above) = above else { return Ok(()) };
         ancestor = above;

@@ -26,7 +26,6 @@ use crate::{
         rule_checks::refuse,
         wallets,
     },
-    read::ReadView,
 };
 
 pub(crate) async fn request(checkout: &Checkout<'_>, request: &DocumentRequest) -> FlowResult<Decided> {
@@ -50,7 +49,7 @@ async fn create(checkout: &Checkout<'_>, mut new: NewWithdrawal) -> FlowResult<D
     let mut booking = BalanceBooking::open(checkout, agent, amount.currency, &decided)?;
     if new.channel == WithdrawalChannel::Wechat {
         // These rows are no older than the balance, whose version makes the agent's requests take turns.
-        let allowance = ReadView::of(checkout.rows.as_ref())?.wechat_allowance(agent, rules, checkout.now_ms)?;
+        let allowance = checkout.view()?.wechat_allowance(agent, rules, checkout.now_ms)?;
         allowance.check_amount(amount, 0).map_err(|refusal| refuse(checkout, refusal))?;
     }
     if amount.currency == shop_currency {
@@ -59,7 +58,7 @@ async fn create(checkout: &Checkout<'_>, mut new: NewWithdrawal) -> FlowResult<D
     }
     booking.check_available(amount.minor)?;
     new.day = booking.balance.counted_day(&new.day).to_owned();
-    let previous = ReadView::of(checkout.rows.as_ref())?.latest::<Withdrawal>(Withdrawal::paid_payees_of(agent))?;
+    let previous = checkout.view()?.latest::<Withdrawal>(Withdrawal::paid_payees_of(agent))?;
     let (by, previous) = (checkout.requester.actor.to_string(), previous.map(|(_, previous)| previous));
     let mut withdrawal = Withdrawal::new(id, new, by, (rules, shop_currency), previous);
     withdrawal.is_account_unconfirmed =
@@ -75,15 +74,13 @@ async fn create(checkout: &Checkout<'_>, mut new: NewWithdrawal) -> FlowResult<D
 /// with it.
 fn speaks_for(checkout: &Checkout<'_>, agent: Uid) -> FlowResult<bool> {
     let Actor::Customer(account) = checkout.requester.actor else { return Ok(approvals::rules(checkout)?.is_owner()) };
-    let customer = ReadView::of(checkout.rows.as_ref())?.content::<Customer>(account.0)?;
+    let customer = checkout.view()?.content::<Customer>(account.0)?;
     Ok(customer.is_some_and(|own| own.agent_id.map(PrefixedId::uid) == Some(agent) && own.password_reset.is_none()))
 }
 
 async fn take_step(checkout: &Checkout<'_>, id: Uid, step: WithdrawalStep) -> FlowResult<Decided> {
     let (is_approval, is_retry) = (step == WithdrawalStep::Approve, step == WithdrawalStep::Retry);
-    if (is_approval || is_retry)
-        && ReadView::of(checkout.rows.as_ref())?.are_payouts_held(checkout.journal.lineage())?
-    {
+    if (is_approval || is_retry) && checkout.view()?.are_payouts_held(checkout.journal.lineage())? {
         return Err(refuse(checkout, PayoutGuard::refusal()));
     }
     let is_confirmation = step == WithdrawalStep::ConfirmAccount;
@@ -96,8 +93,7 @@ async fn take_step(checkout: &Checkout<'_>, id: Uid, step: WithdrawalStep) -> Fl
         works_alone: rules.works_alone,
         now_ms: checkout.now_ms,
     };
-    let operation = DocumentOperation::Perform(documents::json_of(&action)?);
-    let (before, mut decided) = documents::begin_with::<Withdrawal>(checkout, id, None, operation).await?;
+    let (before, mut decided) = documents::begin_with::<Withdrawal>(checkout, id, None, &action).await?;
     if is_confirmation && !speaks_for(checkout, before.agent_id.uid())? {
         let detail = "only an owner confirms an account, or its agent with a password that staff have not set";
         let details = json!({"reason": "UNCONFIRMED_ACCOUNT"});
@@ -136,7 +132,7 @@ async fn take_step(checkout: &Checkout<'_>, id: Uid, step: WithdrawalStep) -> Fl
 
 /// Books the payout and the fee.
 async fn pay_out(checkout: &Checkout<'_>, id: Uid, paid: &Withdrawal, decided: &mut Decided) -> FlowResult<()> {
-    let agent = ReadView::of(checkout.rows.as_ref())?.content::<Agent>(paid.agent_id.uid())?;
+    let agent = checkout.view()?.content::<Agent>(paid.agent_id.uid())?;
     let customer = agent.ok_or_else(|| failed(format!("{} does not exist", paid.agent_id)))?.customer_id;
     if paid.channel == WithdrawalChannel::Wallet {
         let reason = DocumentId::<Withdrawal>::from(id).to_string();
@@ -154,10 +150,9 @@ async fn pay_out(checkout: &Checkout<'_>, id: Uid, paid: &Withdrawal, decided: &
 pub(crate) async fn guard_payouts(checkout: &Checkout<'_>, decided: &mut Decided) -> FlowResult<()> {
     let id = PayoutGuard::KIND.only_id();
     let is_enabled = documents::all_written::<AgentSettings>(decided)?.iter().any(|(_, settings)| settings.enabled);
-    if !is_enabled || ReadView::of(checkout.rows.as_ref())?.content::<PayoutGuard>(id)?.is_some() {
+    if !is_enabled || checkout.view()?.content::<PayoutGuard>(id)?.is_some() {
         return Ok(());
     }
-    let operation = DocumentOperation::Patch(documents::json_of(&PayoutGuard::allowing(checkout.journal.lineage()))?);
-    let request = DocumentRequest { kind: PayoutGuard::KIND.number, id: Some(id), if_version: None, operation };
+    let request = DocumentRequest::patch::<PayoutGuard>(id, &PayoutGuard::allowing(checkout.journal.lineage()));
     documents::write_also(checkout, id, &request, decided).await
 }
