@@ -3,12 +3,12 @@
 use agora_actors::Consistency;
 use agora_api_base::{
     access::auth::Access,
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, JsonBody},
     paused::{PausedWork, Resumption},
-    request::{body::parse, check::Check, headers::Reading, inputs::List},
+    request::{check::Check, headers::Reading, inputs::List},
     response::{
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
+        typed::Json,
     },
 };
 use agora_domain::{
@@ -26,15 +26,12 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/paused-work", Access::Shop, "getPausedWork", read)
             .needs(Permission::SettingsRead)
-            .about("Returns the work that a restore, a recovery or a promotion has paused.")
-            .returns::<PausedWorkList>(),
+            .about("Returns the work that a restore, a recovery or a promotion has paused."),
         Endpoint::act(Method::POST, "/api/v2/paused-work/resume", "resumePausedWork", resume)
             .needs(Permission::StaffWrite)
             .requires(Access::Shop)
             .about("Resumes the paused work that needs no review, in one transaction. Only for owners.")
-            .body::<WorkResumption>()
-            .may_fail_with(&[Code::InvalidTransition])
-            .returns::<PausedWorkList>(),
+            .may_fail_with(&[Code::InvalidTransition]),
     ]
 }
 
@@ -82,12 +79,12 @@ fn show(call: &Call, work: &PausedWork) -> PausedWorkView {
     PausedWorkView { id: work.id.clone(), kind: work.kind.to_owned(), name, review }
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
+async fn read(call: Call) -> ApiResult<Json<PausedWorkList>> {
     let view = call.view(Reading::One).await?;
     let paused = call.api.paused_work(&view)?.iter().map(|work| show(&call, work)).collect();
 
     let list = PausedWorkList { paused, resumed: Vec::new() };
-    Ok(Reply::json(Success::Ok, &list).read(view.index(), view.staleness()))
+    Ok(Json::new(&list).read(&view))
 }
 
 fn check_resumable(all: &[PausedWork], id: &str) -> ApiResult<()> {
@@ -99,8 +96,7 @@ fn check_resumable(all: &[PausedWork], id: &str) -> ApiResult<()> {
     Err(Problem::new(Code::InvalidTransition, detail))
 }
 
-async fn resume(mut call: Call) -> ApiResult<Reply> {
-    let given = parse::<WorkResumption>(&call.body().await?)?;
+async fn resume(call: Call, JsonBody(given): JsonBody<WorkResumption>) -> ApiResult<Json<PausedWorkList>> {
     let mut check = Check::default();
     let ids = given.ids.map(|ids| ids.limited(&mut check, "/ids"));
     let ids = check.done(Some(ids))?;
@@ -127,10 +123,10 @@ async fn resume(mut call: Call) -> ApiResult<Reply> {
         }
     }
 
-    let reply = Reply::json(Success::Ok, &list);
+    let reply = Json::new(&list);
     if requests.is_empty() {
         return Ok(reply);
     }
     let written = call.write_once(Command::Documents(requests)).await?;
-    Ok(reply.written(written.index, written.replayed))
+    Ok(reply.written(&written))
 }

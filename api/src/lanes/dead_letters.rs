@@ -9,10 +9,10 @@ use agora_api_base::{
     request::{cursor::Cursor, headers::Reading},
     response::{
         page::PageView,
-        problem::{ApiResult, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Problem},
         schema::{about, id, one_of},
         time::Time,
+        typed::Json,
     },
 };
 use agora_api_fulfilment::carriers::tracking::call_now;
@@ -45,8 +45,7 @@ pub fn endpoints() -> Vec<Endpoint> {
                 "Lists the payments, refunds, payouts and shipments whose calls are no longer repeated, newest first.",
             )
             .reads(&["lane", "limit", "cursor"])
-            .describes(parameter)
-            .returns::<PageView<DeadLetterView>>(),
+            .describes(parameter),
         Endpoint::write(
             Method::POST,
             "/api/v2/lanes/dead-letters/{dead_letter_id}/redeliver",
@@ -55,8 +54,7 @@ pub fn endpoints() -> Vec<Endpoint> {
         )
         .needs(Permission::PaymentsWrite)
         .about("Repeats the call of a dead letter under the same number, so it cannot move money twice.")
-        .describes(parameter)
-        .returns::<RedeliveryView>(),
+        .describes(parameter),
     ]
 }
 
@@ -134,7 +132,7 @@ fn of_kind<T: DocumentBody>(
     Ok(letters)
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
+async fn list(call: Call) -> ApiResult<Json<PageView<DeadLetterView>>> {
     let query = call.query()?;
     let lane = query.read_choice("lane", &lane_names(), |name| name)?;
     let (limit, cursor) = (query.limit()?, call.cursor(&query, call.route())?);
@@ -153,7 +151,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
     let next = last.filter(|_| !letters.is_empty()).map(|last| Cursor { after: last.0, index: view.index() });
     let next_cursor = next.map(|next| call.api.cursors.seal(call.route(), next));
     let body = PageView { data, has_more: next_cursor.is_some(), next_cursor, as_of_index: view.index() };
-    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+    Ok(Json::new(&body).read(&view))
 }
 
 fn lane_names() -> Vec<&'static str> {
@@ -171,7 +169,7 @@ struct RedeliveryView {
     log_index: u64,
 }
 
-async fn redeliver(call: Call) -> ApiResult<Reply> {
+async fn redeliver(call: Call) -> ApiResult<Json<RedeliveryView>> {
     let id = call.param("dead_letter_id");
     let command = if let Ok(shipment) = DocumentId::parse_prefixed(id) {
         call_now(&call, shipment).await?
@@ -192,5 +190,5 @@ async fn redeliver(call: Call) -> ApiResult<Reply> {
     };
     let written = call.write(command).await?;
     let body = RedeliveryView { id: id.to_owned(), log_index: written.index };
-    Ok(Reply::json(Success::Ok, &body).written(written.index, written.replayed))
+    Ok(Json::new(&body).written(&written))
 }

@@ -6,10 +6,7 @@ use agora_api_base::{
     endpoint::{Call, Endpoint},
     prometheus::MetricsPage,
     request::headers::Reading,
-    response::{
-        problem::{ApiResult, Success},
-        reply::Reply,
-    },
+    response::{problem::ApiResult, typed::Json},
     state::ApiState,
 };
 use agora_domain::people::Permission;
@@ -22,8 +19,7 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/lanes", Access::Shop, "listLanes", show)
             .needs(Permission::PaymentsRead)
-            .about("Returns the state of the leader's calls to each external service.")
-            .returns::<LaneList>(),
+            .about("Returns the state of the leader's calls to each external service."),
     ]
 }
 
@@ -49,11 +45,11 @@ fn with_dead_letters(view: &ReadView, lanes: Vec<LaneStatus>) -> ApiResult<Vec<L
     Ok(lanes.into_iter().map(|status| LaneView { dead_letters: count(&status.name), status }).collect())
 }
 
-async fn show(call: Call) -> ApiResult<Reply> {
+async fn show(call: Call) -> ApiResult<Json<LaneList>> {
     let view = call.view(Reading::Many).await?;
     let lanes = call.api.shop.lanes(call.deadline).await?;
     let body = LaneList { data: with_dead_letters(&view, lanes)? };
-    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+    Ok(Json::new(&body).read(&view))
 }
 
 /// Writes nothing if the rows cannot be read: the other metrics are needed most at that time.

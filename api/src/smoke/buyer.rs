@@ -131,7 +131,7 @@ impl SmokeBuyer {
 
     async fn patch(&self, kind: u16, id: Uid, patch: &str) -> ApiResult<()> {
         let operation = DocumentOperation::Patch(patch.to_owned());
-        let request = DocumentRequest { kind, id: Some(id), if_version: None, operation };
+        let request = DocumentRequest::of_kind(kind, Some(id), operation);
         let deadline = Instant::now() + Duration::from_millis(self.api.config.request_timeout_ms);
 
         accepted(self.api.shop.submit(write_once(&self.api, Command::Document(request)), deadline).await?)?;

@@ -13,14 +13,14 @@ use std::{sync::Arc, time::Duration};
 use agora_api_base::{
     access::auth::{Caller, Principal},
     documents::own_writes::write_once,
-    endpoint::{Call, Endpoint, disk_guard::check_room},
+    endpoint::{Call, Endpoint, JsonBody, disk_guard::check_room},
     request::{
         body::{Nothing, parse},
         headers::Reading,
     },
     response::{
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
+        typed::Json,
     },
     slots::WorkSlots,
 };
@@ -50,15 +50,14 @@ const REPORT_TIMEOUT: Duration = Duration::from_secs(20);
 const TURN: WorkSlots = WorkSlots::new(1);
 
 pub fn endpoint(assemble: Assemble) -> Endpoint {
-    Endpoint::act(Method::POST, "/api/v2/cluster/smoke", "runSmokeTest", move |call| run(call, assemble))
-        .needs(Permission::ClusterWrite)
-        .about("Commits a write and reads a report, then signs in, orders and pays in a discarded branch of the shop.")
-        .body::<Nothing>()
-        .returns::<SmokeTest>()
+    Endpoint::act(Method::POST, "/api/v2/cluster/smoke", "runSmokeTest", move |call: Call, _: JsonBody<Nothing>| {
+        run(call, assemble)
+    })
+    .needs(Permission::ClusterWrite)
+    .about("Commits a write and reads a report, then signs in, orders and pays in a discarded branch of the shop.")
 }
 
-async fn run(mut call: Call, assemble: Assemble) -> ApiResult<Reply> {
-    let Nothing {} = parse(&call.body().await?)?;
+async fn run(mut call: Call, assemble: Assemble) -> ApiResult<Json<SmokeTest>> {
     let turn = TURN.try_take(&call.api).ok_or_else(|| {
         Problem::new(Code::RateLimited, "this node is running another smoke test").after(Duration::from_secs(5))
     })?;
@@ -77,7 +76,7 @@ async fn run(mut call: Call, assemble: Assemble) -> ApiResult<Reply> {
         });
         steps = buying.await.map_err(Problem::storage)?;
     }
-    Ok(Reply::json(Success::Ok, &SmokeTest { node: call.api.node, passed: steps.passed, steps: steps.steps }))
+    Ok(Json::new(&SmokeTest { node: call.api.node, passed: steps.passed, steps: steps.steps }))
 }
 
 /// Cancels an order that cannot exist. The refusal takes the path of every write, but has no event.

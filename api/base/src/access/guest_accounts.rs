@@ -7,11 +7,11 @@ use agora_actors::{OrderFilter, ReadView};
 use agora_domain::{
     AccountId, OrderId, Uid,
     buyers::{Customer, CustomerStatus, FORMER_GUESTS_MAX, FormerGuest, Registration},
-    document::{DocumentOperation, DocumentRequest, TERMS_LEVEL, to_json},
+    document::{DocumentRequest, TERMS_LEVEL},
     time::Timestamp,
 };
 
-use crate::response::problem::{ApiResult, Problem};
+use crate::response::problem::ApiResult;
 
 /// Unused places have [`AccountId::NOBODY`]. It is small, because each request copies it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -99,12 +99,7 @@ impl GuestMove {
 
             let adopted = guest.adopted(new_email, revoked_index);
             let moved = if settling == Some(account) { adopted.settled() } else { adopted };
-            requests.push(DocumentRequest {
-                kind: document.kind,
-                id: Some(document.id),
-                if_version: Some(document.version),
-                operation: DocumentOperation::Put(to_json(&moved).map_err(Problem::storage)?),
-            });
+            requests.push(DocumentRequest::put(document.id, &moved).if_version(document.version));
         }
         Ok(Self { kept, revoked_index, requests })
     }

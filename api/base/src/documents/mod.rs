@@ -32,9 +32,8 @@ use serde_json::{
 
 use crate::{
     access::auth::Access,
-    endpoint::{Call, Endpoint, odd_answer, written_document},
+    endpoint::{Call, Endpoint, JsonBody, odd_answer, written_document},
     request::{
-        body::parse,
         check::Check,
         cursor::Cursor,
         headers::{self, Expected, Reading},
@@ -187,22 +186,15 @@ pub fn json_text(value: &impl Serialize) -> String {
 }
 
 /// `POST …`: creates a document.
-pub fn create<T: DocumentBody, B: DeserializeOwned + JsonSchema + 'static>(
+pub fn create<T: DocumentBody, B: DeserializeOwned + JsonSchema + Send + 'static>(
     path: &'static str,
     operation: &'static str,
     read: fn(B) -> ApiResult<T>,
 ) -> Endpoint {
-    Endpoint::write(Method::POST, path, operation, move |mut call: Call| async move {
-        let body = read(parse::<B>(&call.body().await?)?)?;
-        let create = DocumentOperation::Create(json_text(&body));
-        let request = DocumentRequest { kind: T::KIND.number, id: None, if_version: None, operation: create };
-        let written = call.write(Command::Document(request)).await?;
-        let Answer::Document(document) = &written.answer else { return Err(odd_answer(&written)) };
-        let location = format!("{path}/{}", DocumentId::<T>::from(document.id));
-        Ok(show_written::<T>(&written, document, Success::Created)?.at(location))
+    Endpoint::write(Method::POST, path, operation, move |call: Call, JsonBody(given): JsonBody<B>| async move {
+        let request = DocumentRequest::create(&read(given)?);
+        created::<T>(&call.write(request).await?, path)
     })
-    .body::<B>()
-    .creates::<DocumentView<T>>()
 }
 
 /// `GET …`: lists documents, oldest first. `list` returns the list that the query selects.
@@ -223,9 +215,8 @@ pub fn list_as<T: DocumentBody, V: Serialize + JsonSchema + 'static>(
 ) -> Endpoint {
     Endpoint::get(path, Access::Shop, operation, move |call: Call| async move {
         let key = list(&call.query()?)?;
-        page::<T, V>(&call, key, |view, document| show(view, document).map(Some)).await
+        page_of::<T, V>(&call, key, |view, document| show(view, document).map(Some)).await
     })
-    .returns::<PageView<V>>()
 }
 
 /// Responds with a page of a list, without the documents for which `show` returns `None`.
@@ -376,38 +367,29 @@ fn read_of_kind(
 }
 
 /// `PATCH …/{…_id}`: changes some fields. Requires `If-Match`.
-pub fn patch<T: DocumentBody, B: DeserializeOwned + JsonSchema + 'static>(
+pub fn patch<T: DocumentBody, B: DeserializeOwned + JsonSchema + Send + 'static>(
     path: &'static str,
     operation: &'static str,
     read: fn(B) -> ApiResult<FieldChanges>,
 ) -> Endpoint {
-    Endpoint::write(Method::PATCH, path, operation, move |mut call: Call| async move {
-        let (id, expected) = (path_id::<T>(&call)?, headers::if_match(&call.headers)?);
-        let changes = read(parse::<B>(&call.body().await?)?)?;
-        let written = change::<T>(&call, id, Some(&expected), DocumentOperation::Patch(changes.into_json())).await?;
-        let Answer::Document(document) = &written.answer else { return Err(odd_answer(&written)) };
-        show_written::<T>(&written, document, Success::Ok)
-    })
-    .versioned()
-    .body::<B>()
-    .returns::<DocumentView<T>>()
+    let handler = move |call: Call, id: DocumentId<T>, expected: Expected, JsonBody(given): JsonBody<B>| async move {
+        let request = DocumentRequest::patch::<T>(id.uid(), &read(given)?);
+        shown::<T, 200>(&write_expected(&call, None, request, Some(&expected)).await?)
+    };
+    Endpoint::write(Method::PATCH, path, operation, handler)
 }
 
 /// `POST …/{…_id}/…`: performs an action.
-pub fn perform<T: DocumentBody, B: DeserializeOwned + JsonSchema + 'static>(
+pub fn perform<T: DocumentBody, B: DeserializeOwned + JsonSchema + Send + 'static>(
     path: &'static str,
     operation: &'static str,
     read: fn(B) -> ApiResult<T::Action>,
 ) -> Endpoint {
-    Endpoint::write(Method::POST, path, operation, move |mut call: Call| async move {
-        let id = path_id::<T>(&call)?;
-        let action = read(parse::<B>(&call.body().await?)?)?;
-        let written = change::<T>(&call, id, None, DocumentOperation::Perform(json_text(&action))).await?;
-        let Answer::Document(document) = &written.answer else { return Err(odd_answer(&written)) };
-        show_written::<T>(&written, document, Success::Ok)
-    })
-    .body::<B>()
-    .returns::<DocumentView<T>>()
+    let handler = move |call: Call, id: DocumentId<T>, JsonBody(given): JsonBody<B>| async move {
+        let request = DocumentRequest::perform::<T>(id.uid(), &read(given)?);
+        shown::<T, 200>(&call.write(request).await?)
+    };
+    Endpoint::write(Method::POST, path, operation, handler)
 }
 
 /// `DELETE …/{…_id}`: removes a document. Requires `If-Match`, so that nobody deletes what another
@@ -422,15 +404,13 @@ fn delete_of_kind(
     kind: &'static DocumentKind,
     id_in_path: fn(&Call) -> ApiResult<Uid>,
 ) -> Endpoint {
-    let endpoint = Endpoint::write(Method::DELETE, path, operation, move |call: Call| async move {
-        let id = id_in_path(&call)?;
-        let expected = headers::if_match(&call.headers)?;
-        let written = change_of_kind(&call, None, kind.number, id, Some(&expected), DocumentOperation::Remove).await?;
+    Endpoint::write(Method::DELETE, path, operation, move |call: Call, expected: ApiResult<Expected>| async move {
+        let request = DocumentRequest::of_kind(kind.number, Some(id_in_path(&call)?), DocumentOperation::Remove);
+        let written = write_expected(&call, None, request, Some(&expected?)).await?;
         let Answer::DocumentRemoved(id) = &written.answer else { return Err(odd_answer(&written)) };
         let body = DeletedView { id: format!("{}{id}", kind.id_prefix), deleted: true, log_index: written.index };
-        Ok(Reply::json(Success::Ok, &body).written(written.index, written.replayed))
-    });
-    endpoint.versioned().returns::<DeletedView>()
+        Ok(Json::new(&body).written(&written))
+    })
 }
 
 /// Returns the id in the path, such as `category_id`.
@@ -538,7 +518,7 @@ pub fn location<T: DocumentBody>(written: &Written, path: &str) -> ApiResult<Str
 
 /// Stores a document with a code, unless another request has already done so.
 pub async fn create_once<T: DocumentBody>(call: &Call, content: &T) -> ApiResult<()> {
-    match write_unkeyed::<T>(call, None, None, DocumentOperation::Create(json_text(content))).await {
+    match call.write_once(DocumentRequest::create(content)).await {
         Err(problem) if problem.code != Code::DuplicateExternalId => Err(problem),
         Ok(_) | Err(_) => Ok(()),
     }

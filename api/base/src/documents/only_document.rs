@@ -1,8 +1,8 @@
 //! Endpoints for the kinds that always have exactly one document, such as a page of settings.
 
 use agora_domain::{
-    Answer, Document,
-    document::{DocumentBody, DocumentOperation},
+    Document,
+    document::{DocumentBody, DocumentRequest},
     shop::show_protections,
 };
 use http::Method;
@@ -12,16 +12,14 @@ use serde_json::json;
 
 use crate::{
     access::auth::Access,
-    documents::{FieldChanges, change},
-    endpoint::{Call, Endpoint, odd_answer},
-    request::{
-        body::parse,
-        headers::{self, Reading},
-    },
+    documents::{FieldChanges, write_expected},
+    endpoint::{Call, Endpoint, JsonBody, written_document},
+    request::headers::{self, Expected, Reading},
     response::{
         problem::{ApiResult, Success},
         reply::Reply,
         time::Time,
+        typed::Json,
     },
 };
 
@@ -78,13 +76,12 @@ pub fn read_completed<T: DocumentBody + Default>(
         } else {
             view.reply(&call, complete)
         };
-        Ok(reply.read(rows.index(), rows.staleness()))
+        Ok(Json::<OnlyDocumentView<T>>::unchecked(reply).read(&rows))
     })
-    .returns::<OnlyDocumentView<T>>()
 }
 
 /// `PATCH …`: changes some fields. Requires `If-Match`.
-pub fn patch<T: DocumentBody + Default, B: DeserializeOwned + JsonSchema + 'static>(
+pub fn patch<T: DocumentBody + Default, B: DeserializeOwned + JsonSchema + Send + 'static>(
     path: &'static str,
     operation: &'static str,
     read: fn(B) -> ApiResult<FieldChanges>,
@@ -93,32 +90,27 @@ pub fn patch<T: DocumentBody + Default, B: DeserializeOwned + JsonSchema + 'stat
 }
 
 /// `PATCH …`: changes some fields, and returns the document with the defaults of this node.
-pub fn patch_completed<T: DocumentBody + Default, B: DeserializeOwned + JsonSchema + 'static>(
+pub fn patch_completed<T: DocumentBody + Default, B: DeserializeOwned + JsonSchema + Send + 'static>(
     path: &'static str,
     operation: &'static str,
     read: impl Fn(&Call, B) -> ApiResult<FieldChanges> + Copy + Send + Sync + 'static,
     complete: Complete<T>,
 ) -> Endpoint {
-    Endpoint::write(Method::PATCH, path, operation, move |mut call: Call| async move {
-        let expected = headers::if_match(&call.headers)?;
-        let bytes = call.body().await?;
-        let changes = read(&call, parse::<B>(&bytes)?)?;
-        write_changes(&call, &expected, changes, complete).await
-    })
-    .versioned()
-    .body::<B>()
-    .returns::<OnlyDocumentView<T>>()
+    let handler = move |call: Call, expected: Expected, JsonBody(given): JsonBody<B>| async move {
+        write_changes(&call, &expected, read(&call, given)?, complete).await.map(Json::<OnlyDocumentView<T>>::unchecked)
+    };
+    Endpoint::write(Method::PATCH, path, operation, handler)
 }
 
 pub(crate) async fn write_changes<T: DocumentBody + Default>(
     call: &Call,
-    expected: &headers::Expected,
+    expected: &Expected,
     changes: FieldChanges,
     complete: Complete<T>,
 ) -> ApiResult<Reply> {
-    let patch = DocumentOperation::Patch(changes.into_json());
-    let written = change::<T>(call, T::KIND.only_id().into(), Some(expected), patch).await?;
-    let Answer::Document(document) = &written.answer else { return Err(odd_answer(&written)) };
+    let patch = DocumentRequest::patch::<T>(T::KIND.only_id(), &changes);
+    let written = write_expected(call, None, patch, Some(expected)).await?;
+    let document = written_document(&written)?;
     Ok(OnlyDocumentView::<T>::new(Some(document), written.index)?
         .reply(call, complete)
         .written(written.index, written.replayed))

@@ -49,9 +49,8 @@ pub struct ReplacedView<T: DocumentBody, M = ()> {
 /// `GET …`: returns the only document of a kind.
 pub fn read<T: DocumentBody + Default>(path: &'static str, operation: &'static str) -> Endpoint {
     Endpoint::get(path, Access::Shop, operation, |call: Call| async move {
-        show_stored::<T>(&call.view(Reading::One).await?, T::KIND.only_id(), ())
+        stored::<T, ()>(&call.view(Reading::One).await?, T::KIND.only_id(), ())
     })
-    .returns::<ReplacedView<T>>()
 }
 
 /// `PUT …`: replaces the only document of a kind.
@@ -60,10 +59,11 @@ pub fn write<T: DocumentBody + Default>(
     path: &'static str,
     operation: &'static str,
 ) -> Endpoint {
-    Endpoint::write(Method::PUT, path, operation, move |call| put(form, call, T::KIND.only_id(), |_| Ok(())))
-        .versioned()
-        .body::<NewBody<T>>()
-        .returns::<ReplacedView<T>>()
+    let handler = move |call: Call, expected: Expected, sent: SentBody<NewBody<T>>| async move {
+        let write = begin(&call, T::KIND.only_id(), expected, &sent).await?;
+        finish(form, &call, write, |_| Ok(())).await
+    };
+    Endpoint::write(Method::PUT, path, operation, handler)
 }
 
 /// Receives a `PUT`.

@@ -102,7 +102,7 @@ impl RuleWrite {
     pub fn request<T: DocumentBody>(&self, operation: DocumentOperation) -> ApiResult<DocumentRequest> {
         let (kind, stored, target) = (T::KIND.number, self.stored::<T>()?, self.target.as_ref());
         let if_version = target.map(|(id, expected)| expected.choose(version_before(stored.as_ref(), kind, *id)));
-        Ok(DocumentRequest { kind, id: target.map(|(id, _)| *id), if_version, operation })
+        Ok(DocumentRequest::of_kind(kind, target.map(|(id, _)| *id), operation).if_version(if_version))
     }
 
     /// Returns the request that replaces the version that was read here.

@@ -18,16 +18,15 @@ use super::{
 };
 use crate::{
     access::{auth::Access, identity},
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, SentBody},
     request::{
-        body::parse,
         check::Check,
         headers::{self, Expected, Reading},
         inputs::Omittable,
     },
     response::{
-        problem::{ApiResult, Code, FieldError, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, FieldError, Problem},
+        typed::Json,
     },
 };
 
@@ -35,33 +34,36 @@ pub fn endpoints() -> Vec<Endpoint> {
     let of_resource = |resource: &'static AnnotatedResource| {
         let (path, reading, changing) = resource.annotation;
         let patch = |path: &'static str, operation: &'static str| {
-            Endpoint::write(Method::PATCH, path, operation, move |call: Call| change(call, resource))
-                .needs(resource.write_permission)
-                .about("Changes its external id, or some keys of its metadata.")
-                .body::<AnnotationPatch>()
-                .may_fail_with(&[Code::VersionMismatch])
+            Endpoint::write(Method::PATCH, path, operation, move |call: Call, sent: SentBody<AnnotationPatch>| {
+                change(call, sent, resource)
+            })
+            .needs(resource.write_permission)
+            .about("Changes its external id, or some keys of its metadata.")
+            .may_fail_with(&[Code::VersionMismatch])
         };
         let get = Endpoint::get(path, Access::Shop, reading, move |call: Call| read(call, resource))
             .needs(resource.kind.read_permission())
-            .about("Returns its external id and its metadata.")
-            .returns::<Annotation>();
+            .about("Returns its external id and its metadata.");
         // Its wrapper responds with the resource, and declares that.
         let plain = resource.plain_patch.map(|name| patch(path.trim_end_matches("/annotation"), name));
-        [get, patch(path, changing).returns::<Annotation>()].into_iter().chain(plain)
+        [get, patch(path, changing)].into_iter().chain(plain)
     };
     RESOURCES.iter().flat_map(of_resource).collect()
 }
 
-async fn read(call: Call, resource: &'static AnnotatedResource) -> ApiResult<Reply> {
+async fn read(call: Call, resource: &'static AnnotatedResource) -> ApiResult<Json<Annotation>> {
     let object = object_of(&call, resource)?;
     let rows = call.view(Reading::One).await?;
-    Ok(Reply::json(Success::Ok, &find(&rows, resource.kind, object)?).read(rows.index(), rows.staleness()))
+    Ok(Json::new(&find(&rows, resource.kind, object)?).read(&rows))
 }
 
-async fn change(mut call: Call, resource: &'static AnnotatedResource) -> ApiResult<Reply> {
+async fn change(
+    call: Call,
+    sent: SentBody<AnnotationPatch>,
+    resource: &'static AnnotatedResource,
+) -> ApiResult<Json<Annotation>> {
     let (kind, object) = (resource.kind, object_of(&call, resource)?);
-    let AnnotationPatch { external_id: Omittable(external_id), metadata: Omittable(metadata) } =
-        parse(&call.body().await?)?;
+    let AnnotationPatch { external_id: Omittable(external_id), metadata: Omittable(metadata) } = sent.parse()?;
     let mut check = Check::default();
     if external_id.is_none() && metadata.is_none() {
         check.wrong(format_args!(""), "REQUIRED", format_args!("must have at least one field"));
@@ -77,7 +79,7 @@ async fn change(mut call: Call, resource: &'static AnnotatedResource) -> ApiResu
     let written = call.write(command(object, change)).await?;
     let rows = identity::read(&call.api, Consistency::Local, Some(written.index)).await;
     let annotation = rows.and_then(|rows| find(&rows, kind, object)).map_err(Problem::after_write)?;
-    Ok(Reply::json(Success::Ok, &annotation).written(written.index, written.replayed))
+    Ok(Json::new(&annotation).written(&written))
 }
 
 /// The change leaves the object's version alone, so it commutes with one that follows this check.

@@ -2,9 +2,7 @@
 
 use agora_domain::{
     books::BooksResult,
-    document::{
-        AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, DocumentOperation, DocumentRequest, ListKey, to_json,
-    },
+    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, DocumentRequest, ListKey},
     people::{AuditTopic, Permission},
 };
 use schemars::JsonSchema;
@@ -49,9 +47,7 @@ impl BooksCheck {
 
     /// Returns the request that starts a check.
     pub fn creation(started_by: Option<String>) -> DocumentRequest {
-        let body = to_json(&Self { started_by, ..Self::default() }).expect("a check has no map");
-        let operation = DocumentOperation::Create(body);
-        DocumentRequest { kind: Self::KIND.number, id: None, if_version: None, operation }
+        DocumentRequest::create(&Self { started_by, ..Self::default() })
     }
 }
 

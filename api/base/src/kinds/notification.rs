@@ -6,8 +6,7 @@
 use agora_domain::{
     calls::{CallAttempts, ERROR_CHARS_MAX},
     document::{
-        AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, DocumentOperation, DocumentRequest, Due,
-        ListKey, PersonalData, to_json,
+        AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, DocumentRequest, Due, ListKey, PersonalData,
     },
     id::{AccountId, OrderId, PrefixedId, Uid},
     json_text::optional_id,
@@ -237,8 +236,7 @@ impl Notification {
 
     /// Returns the request that stores it.
     pub fn create(&self) -> DocumentRequest {
-        let operation = DocumentOperation::Create(to_json(self).expect("a notification has no map"));
-        DocumentRequest { kind: Self::KIND.number, id: None, if_version: None, operation }
+        DocumentRequest::create(self)
     }
 
     pub fn is_of_lineage(&self, lineage: u128) -> bool {
@@ -318,8 +316,7 @@ impl Notification {
 impl NotificationAction {
     /// Returns the request that performs it on a notification.
     pub fn on(&self, id: Uid) -> DocumentRequest {
-        let operation = DocumentOperation::Perform(to_json(self).expect("an action has no map"));
-        DocumentRequest { kind: Notification::KIND.number, id: Some(id), if_version: None, operation }
+        DocumentRequest::perform::<Notification>(id, self)
     }
 }
 

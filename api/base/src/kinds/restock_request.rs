@@ -3,8 +3,8 @@
 use agora_domain::{
     buyers::Customer,
     document::{
-        AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, DocumentOperation, DocumentRequest, Due, ListKey,
-        ListLimit, PersonalData, TERMS_LEVEL, to_json,
+        AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, DocumentRequest, Due, ListKey, ListLimit, PersonalData,
+        TERMS_LEVEL,
     },
     id::{SkuId, Uid, as_text},
     people::{AuditTopic, Permission},
@@ -109,8 +109,7 @@ impl RestockRequest {
 impl RestockAction {
     /// Returns the request that performs it.
     pub fn on(self, id: Uid, if_version: Option<u64>) -> DocumentRequest {
-        let operation = DocumentOperation::Perform(to_json(&self).expect("an action has no map"));
-        DocumentRequest { kind: RestockRequest::KIND.number, id: Some(id), if_version, operation }
+        DocumentRequest::perform::<RestockRequest>(id, &self).if_version(if_version)
     }
 }
 

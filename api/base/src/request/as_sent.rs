@@ -33,7 +33,7 @@ impl SentRequest {
         sent.sort_all_objects();
         let operation = DocumentOperation::Patch(sent.to_string());
         // The route is part of the key, so the fingerprint needs no kind.
-        Self::under(rows, call.key(&Command::Document(DocumentRequest { kind: 0, id, if_version, operation }))?)
+        Self::under(rows, call.key(&DocumentRequest::of_kind(0, id, operation).if_version(if_version).into())?)
     }
 
     /// Returns a request with the fingerprint of its content. `rows` must be linearizable.

@@ -2,9 +2,9 @@
 //! while they cannot.
 
 use agora_domain::{
-    Command, Document,
+    Document,
     command::{NAME_CHARS_MAX, TEXT_CHARS_MAX},
-    document::{DocumentBody, DocumentOperation},
+    document::DocumentBody,
     form,
     people::Permission,
     shop::{OpeningMode, OpeningSettings},
@@ -17,15 +17,10 @@ use serde_json::json;
 
 use crate::{
     access::{auth::Access, shop_pass},
-    documents::json_text,
-    endpoint::{Call, Endpoint, written_document},
+    endpoint::{Call, Endpoint, SentBody, written_document},
     forms::{Form, PatchBody, RuleWrite},
-    request::headers::Reading,
-    response::{
-        problem::{ApiResult, Success},
-        reply::Reply,
-        time::Time,
-    },
+    request::headers::{Expected, Reading},
+    response::{problem::ApiResult, time::Time, typed::Json},
 };
 
 const PATH: &str = "/api/v2/config/opening";
@@ -36,18 +31,13 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get(PATH, Access::Shop, "getOpeningSettings", read)
             .needs(Permission::SettingsRead)
-            .about("Returns whether visitors can see the shop.")
-            .returns::<OpeningView>(),
+            .about("Returns whether visitors can see the shop."),
         Endpoint::write(Method::PATCH, PATH, "changeOpeningSettings", change)
             .needs(Permission::SettingsWrite)
-            .about("Opens or closes the shop, if `If-Match` names the version of these settings.")
-            .versioned()
-            .body::<PatchBody<OpeningBody>>()
-            .returns::<OpeningView>(),
+            .about("Opens or closes the shop, if `If-Match` names the version of these settings."),
         Endpoint::get("/api/v2/setup/preview", Access::Shop, "getShopPreview", preview)
             .needs(Permission::CatalogRead)
-            .about("Returns a link with which anybody can see the closed shop and order in it, for two days.")
-            .returns::<ShopPreview>(),
+            .about("Returns a link with which anybody can see the closed shop and order in it, for two days."),
     ]
 }
 
@@ -88,7 +78,7 @@ struct ShopPreview {
     expires_at: Timestamp,
 }
 
-fn show(document: Option<&Document>) -> ApiResult<Reply> {
+fn show(document: Option<&Document>) -> ApiResult<Json<OpeningView>> {
     let opening = document.map_or_else(|| Ok(OpeningSettings::default()), Document::read)?;
     let version = document.map_or(1, |document| document.version);
     let body = OpeningView {
@@ -99,17 +89,21 @@ fn show(document: Option<&Document>) -> ApiResult<Reply> {
         log_index: document.map_or(0, |document| document.index),
         updated_at: document.map(|document| Time(document.updated_ms)),
     };
-    Ok(Reply::json(Success::Ok, &body).version(version))
+    Ok(Json::new(&body).version(version))
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
+async fn read(call: Call) -> ApiResult<Json<OpeningView>> {
     let rows = call.view(Reading::One).await?;
     let document = rows.document::<OpeningSettings>(OpeningSettings::KIND.only_id().into())?;
-    Ok(show(document.as_ref())?.read(rows.index(), rows.staleness()))
+    Ok(show(document.as_ref())?.read(&rows))
 }
 
-async fn change(mut call: Call) -> ApiResult<Reply> {
-    let mut write = RuleWrite::receive(&mut call, Some(OpeningSettings::KIND.only_id())).await?;
+async fn change(
+    call: Call,
+    expected: Expected,
+    sent: SentBody<PatchBody<OpeningBody>>,
+) -> ApiResult<Json<OpeningView>> {
+    let mut write = RuleWrite::changing(&call, OpeningSettings::KIND.only_id(), expected, &sent).await?;
     let stored = write.stored_content::<OpeningSettings>()?;
     let opening = write.read(|reader| {
         let Some(OpeningBody { mode, message, password }) = reader.rule(&FORM, &write.given, &stored)? else {
@@ -132,17 +126,16 @@ async fn change(mut call: Call) -> ApiResult<Reply> {
     if write.given["password"].is_string() {
         write.given["password"] = json!(opening.password_hash);
     }
-    let put = DocumentOperation::Put(json_text(&opening));
-    let written = write.submit(&call, |write| write.request::<OpeningSettings>(put).map(Command::Document)).await?;
-    Ok(show(Some(written_document(&written)?))?.written(written.index, written.replayed))
+    let written = write.submit(&call, |write| write.replace_with(&opening)).await?;
+    Ok(show(Some(written_document(&written)?))?.written(&written))
 }
 
-async fn preview(call: Call) -> ApiResult<Reply> {
+async fn preview(call: Call) -> ApiResult<Json<ShopPreview>> {
     let rows = call.view(Reading::One).await?;
     let opening: OpeningSettings = rows.content(OpeningSettings::KIND.only_id())?.unwrap_or_default();
     let expires_s = call.api.shop.wall_s() + PREVIEW_S;
     let token = shop_pass::issue(&call.api, &opening, expires_s);
     let path = format!("/?preview_token={token}");
     let body = ShopPreview { path, token, expires_at: Timestamp::from_s(expires_s) };
-    Ok(Reply::json(Success::Ok, &body).read(rows.index(), rows.staleness()))
+    Ok(Json::new(&body).read(&rows))
 }

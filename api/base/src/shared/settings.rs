@@ -22,16 +22,16 @@ use crate::{
         FieldChanges,
         only_document::{self, OnlyDocumentView},
     },
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, JsonBody},
     request::{
-        body::parse,
         check::{Check, PUBLIC_URL_CHARS_MAX, check_public_url},
-        headers,
+        headers::Expected,
         inputs::{GivenCurrency, GivenSpan, GivenZone, Label, Omittable},
     },
     response::{
         problem::{ApiResult, Code, FieldError, Problem},
         text::Text,
+        typed::Json,
     },
 };
 
@@ -39,9 +39,7 @@ const PATH: &str = "/api/v2/settings";
 
 pub fn endpoints() -> Vec<Endpoint> {
     let complete = |call: &Call, stored: GeneralSettings| stored.or(&call.api.shop.default_settings());
-    let patch = move |mut call: Call| async move {
-        let expected = headers::if_match(&call.headers)?;
-        let given: SettingsPatch = parse(&call.body().await?)?;
+    let patch = move |call: Call, expected: Expected, JsonBody(given): JsonBody<SettingsPatch>| async move {
         if given.public_url.0.is_some() {
             check_may_set_public_url(&call)?;
         }
@@ -57,7 +55,7 @@ pub fn endpoints() -> Vec<Endpoint> {
         let mut named = given.further_languages.0.clone().flatten().unwrap_or_default();
         named.extend(given.language.0.flatten());
         let changes = given.into_changes(&call.storable_languages(&named).await?)?;
-        only_document::write_changes(&call, &expected, changes, complete).await
+        only_document::write_changes(&call, &expected, changes, complete).await.map(Json::<SettingsView>::unchecked)
     };
     vec![
         only_document::read_completed(PATH, "getSettings", complete)
@@ -66,11 +64,8 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Returns the general settings of the shop.")
             .returns::<SettingsView>(),
         Endpoint::write(Method::PATCH, PATH, "changeSettings", patch)
-            .versioned()
             .needs(Permission::SettingsWrite)
-            .about("Changes some settings, if `If-Match` names their version. `null` restores a default.")
-            .body::<SettingsPatch>()
-            .returns::<SettingsView>(),
+            .about("Changes some settings, if `If-Match` names their version. `null` restores a default."),
     ]
 }
 
