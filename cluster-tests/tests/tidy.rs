@@ -64,6 +64,8 @@ const ONE_WAY: &[(&str, &str, &[&str])] = &[
             "agora-fake-providers",
         ],
     ),
+    // Names features of dependencies. The tests of every crate may use it.
+    ("cluster-tests/features", "agora-features", &[]),
     // Deliberate bugs. Only the copy for the hunt contains them.
     ("cluster-tests/planted", "agora-planted", &[]),
     // Shares no code with the connectors that are tested against it.
@@ -294,7 +296,8 @@ fn imports_point_one_way() {
         assert_eq!(manifest["package"]["name"].as_str(), Some(*name));
         for section in ["dependencies", "dev-dependencies", "build-dependencies"] {
             for used in dependencies(&manifest, section).iter().filter(|used| used.starts_with("agora-")) {
-                assert!(allowed.contains(&used.as_str()), "{name} must not use {used}");
+                let is_for_tests = section == "dev-dependencies" && used == "agora-features";
+                assert!(is_for_tests || allowed.contains(&used.as_str()), "{name} must not use {used}");
             }
         }
         let has_texts = dependencies(&manifest, "dependencies").contains("agora-texts");
@@ -602,9 +605,8 @@ fn the_codec_and_the_engines_are_used_in_one_place_each() {
             }
         }
         assert!(users > 0, "no file names {word}; this test reads the wrong files");
-        for (other, ..) in
-            CRATES.iter().filter(|(other, ..)| other != folder && (*folder != "api" || !other.starts_with("api/")))
-        {
+        let is_home = |other: &str| other == *folder || *folder == "api" && other.starts_with("api/");
+        for (other, ..) in CRATES.iter().filter(|(other, name, _)| !is_home(other) && *name != "agora-features") {
             assert!(!dependencies(&manifest(other), "dependencies").contains(*word), "{other} depends on {word}");
         }
     }
