@@ -7,7 +7,7 @@ use agora_domain::json_reader::{JsonReader, from_json};
 use bytes::{Bytes, BytesMut};
 use http_body_util::{BodyExt, LengthLimitError, Limited};
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use tokio::sync::{Semaphore, SemaphorePermit};
 
@@ -165,7 +165,7 @@ pub fn fields_if_any(bytes: &[u8], quoted_names: &[&str]) -> Option<Map<String, 
     from_json(text).ok()
 }
 
-#[derive(Debug, Deserialize, JsonSchema)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Nothing {}
 
