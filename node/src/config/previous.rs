@@ -3,9 +3,9 @@
 use super::values::{EffectiveValue, EffectiveValues, ValueSource};
 
 /// The releases for which a file can be checked, oldest first.
-pub const RELEASES: [&str; 2] = ["0.7", "0.8"];
+pub const RELEASES: [&str; 3] = ["0.7", "0.8", "0.9"];
 /// The sections and keys that each of the [`RELEASES`] adds to those before it.
-const ADDED: [&[(&str, &str)]; RELEASES.len()] = [KNOWN_IN_0_7, NEW_IN_0_8];
+const ADDED: [&[(&str, &str)]; RELEASES.len()] = [KNOWN_IN_0_7, NEW_IN_0_8, NEW_IN_0_9];
 
 const KNOWN_IN_0_7: &[(&str, &str)] = &[
     ("node", "id data_dir worker_threads"),
@@ -57,6 +57,18 @@ const NEW_IN_0_8: &[(&str, &str)] = &[
     ("errors", "dsn environment"),
 ];
 
+const NEW_IN_0_9: &[(&str, &str)] = &[
+    ("cluster", "reader_absence_ms replace_after_ms"),
+    ("http", "public"),
+    ("tls", "ca_key"),
+    ("limits", "proxy_protocol"),
+    ("storage", "encrypt rewrite_after_ms"),
+    ("backup", "credentials credentials_url private_networks"),
+    ("media", "credentials credentials_url"),
+    ("payments", "paypal_url unionpay_url"),
+    ("outbound", "ca hmrc_client_id hmrc_client_secret hmrc_url hmrc_vat_number vies_url"),
+];
+
 /// Finds none for a release that is not among the [`RELEASES`].
 pub fn problems(release: &str, table: &toml::Table, values: &EffectiveValues) -> Vec<String> {
     let Some(last) = RELEASES.iter().position(|known| *known == release) else { return Vec::new() };
@@ -78,11 +90,12 @@ pub fn problems(release: &str, table: &toml::Table, values: &EffectiveValues) ->
     }
 
     let fetches_secrets = release != "0.7";
+    let shares_settings = !["0.7", "0.8"].contains(&release);
     for EffectiveValue { key, source, .. } in &values.0 {
         if !fetches_secrets && matches!(source, ValueSource::SecretFile | ValueSource::Command) {
             problems.push(format!("release {release} cannot fetch {key}: give the secret itself"));
         }
-        if source.is_cache() {
+        if !shares_settings && source.is_cache() {
             problems.push(format!("release {release} has no shared settings: write {key} in the file"));
         }
     }

@@ -6,7 +6,7 @@ use std::{
 };
 
 /// The release in development. Its recording may change until it is released.
-pub const CURRENT: &str = "0.9";
+pub const CURRENT: &str = "0.10";
 
 /// The folders of all releases, sorted by name.
 pub fn releases(folder: &Path) -> Vec<PathBuf> {
