@@ -80,7 +80,9 @@ export function Badge({ of, tone, glyph, bare, children }) {
   `;
 }
 
-/** @param {import('../lib/payments.js').Statuses} statuses @param {string} status */
+/** @typedef {Record<string, [label: string, tone: string, glyph: string]>} Statuses */
+
+/** @param {Statuses} statuses @param {string} status */
 export function statusBadge(statuses, status) {
   const [label, tone, glyph] = statuses[status] ?? [status];
   return html`

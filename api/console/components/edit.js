@@ -7,8 +7,9 @@ import { t } from '../lib/i18n.js';
 import { beforeLeaving, go } from '../lib/router.js';
 import { html, useEffect, useRef, useState } from '../lib/ui.js';
 import { Icon } from './basic.js';
+import { Dialog } from './dialog.js';
 import { bind, SaveBar, useForm } from './form.js';
-import { Dialog, DialogButtons } from './overlay.js';
+import { DialogButtons } from './overlay.js';
 import { toast } from './toast.js';
 
 /**

@@ -3,7 +3,7 @@
 import { t } from '../lib/i18n.js';
 import { html } from '../lib/ui.js';
 import { Copy } from './basic.js';
-import { Dialog } from './overlay.js';
+import { Dialog } from './dialog.js';
 
 /** @param {{ title: string, note: string, text: string, onClose: () => void }} props */
 export const Secret = ({ title, note, text, onClose }) => html`

@@ -12,9 +12,9 @@ import { may } from '../lib/session.js';
 import { html, useState } from '../lib/ui.js';
 import { Button } from './actions.js';
 import { Icon } from './basic.js';
+import { Dialog } from './dialog.js';
 import { useWrite } from './edit.js';
 import { Select, Text } from './fields.js';
-import { Dialog } from './overlay.js';
 import { Banner, Reason } from './state.js';
 import { toast } from './toast.js';
 

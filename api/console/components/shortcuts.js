@@ -3,7 +3,7 @@
 import { t } from '../lib/i18n.js';
 import { places } from '../lib/places.js';
 import { html } from '../lib/ui.js';
-import { Dialog } from './overlay.js';
+import { Dialog } from './dialog.js';
 
 /** @param {{ onClose: () => void }} props */
 export default ({ onClose }) => html`

@@ -22,7 +22,7 @@ export const UNTRACKED_CARRIERS = new Map(['Deutsche Post', 'Hermes'].map(name =
 export const carrierOf = ({ carrier, carrier_name }) =>
   carrier === OWN_DELIVERY ? t('Shop delivery') : (UNTRACKED_CARRIERS.get(carrier) ?? carrier_name);
 
-/** @returns {import('./payments.js').Statuses} */
+/** @returns {import('../components/basic.js').Statuses} */
 export const trackingStatuses = () => ({
   CREATED: [t('Dispatched'), '', 'wait'],
   PICKED_UP: [t('Picked up'), 'info', 'half'],

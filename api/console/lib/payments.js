@@ -23,7 +23,7 @@ export const isManual = (/** @type {string | null | undefined} */ method) =>
 /** Includes the methods of apps. @param {string} method */
 export const isOnline = method => ONLINE.includes(method) || method.startsWith('app_');
 
-/** @typedef {Record<string, [label: string, tone: string, glyph: string]>} Statuses */
+/** @typedef {import('../components/basic.js').Statuses} Statuses */
 
 /** @returns {Statuses} */
 export const paymentStatuses = () => ({

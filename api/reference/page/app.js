@@ -3,6 +3,7 @@
 import { Icon } from '../../console/components/basic.js';
 import { Toasts } from '../../console/components/toast.js';
 import { chooseLanguage, selectArea, t } from '../../console/lib/i18n.js';
+import { restoredScroll } from '../../console/lib/router.js';
 import { html, render, signal, useLayoutEffect, useState } from '../../console/lib/ui.js';
 import { ErrorsPage } from './errors.js';
 import { EventTypePage, EventTypesPage } from './events.js';
@@ -64,7 +65,7 @@ function App({ reference }) {
     setOpen(false);
     const target = anchor && document.getElementById(anchor);
     if (target) target.scrollIntoView();
-    else scrollTo(0, 0);
+    else scrollTo(0, restoredScroll());
   }, [address.value]);
   return html`
     <header class="top">

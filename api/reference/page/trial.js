@@ -1,8 +1,8 @@
 // The dialog that sends a request to this node.
 
 import { Icon } from '../../console/components/basic.js';
+import { Dialog } from '../../console/components/dialog.js';
 import { Select, Text } from '../../console/components/fields.js';
-import { Dialog } from '../../console/components/overlay.js';
 import { download, uuid } from '../../console/lib/browser.js';
 import { t } from '../../console/lib/i18n.js';
 import { html, signal, useEffect, useRef, useState } from '../../console/lib/ui.js';

@@ -4,8 +4,8 @@ import { useResource } from '../../lib/api.js';
 import { shopLanguages, t } from '../../lib/i18n.js';
 import { may } from '../../lib/session.js';
 import { html, useState } from '../../lib/ui.js';
+import { Dialog } from '../../components/dialog.js';
 import { Formatted } from '../../components/markdown.js';
-import { Dialog } from '../../components/overlay.js';
 import { Card, Pairs } from '../../components/page.js';
 
 /** @param {{ text: string }} props */

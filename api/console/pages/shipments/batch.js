@@ -6,9 +6,10 @@ import { contentsOf, OWN_DELIVERY } from '../../lib/fulfilment.js';
 import { colon, t } from '../../lib/i18n.js';
 import { html, useState } from '../../lib/ui.js';
 import { OrderNo } from '../../components/basic.js';
+import { Dialog } from '../../components/dialog.js';
 import { Check } from '../../components/fields.js';
 import { locationName, useLocations } from '../../components/locations.js';
-import { ActionDialog, Dialog } from '../../components/overlay.js';
+import { ActionDialog } from '../../components/overlay.js';
 import {
   CarrierField,
   CarrierName,

@@ -4,7 +4,7 @@ import { readableEmail } from '../../lib/email.js';
 import { t } from '../../lib/i18n.js';
 import { href } from '../../lib/router.js';
 import { html } from '../../lib/ui.js';
-import { Dialog } from '../../components/overlay.js';
+import { Dialog } from '../../components/dialog.js';
 
 /** @param {{ name: string, customers: import('../../types').ResetCustomer[], onClose: () => void }} props */
 export const ResetCustomers = ({ name, customers, onClose }) => html`

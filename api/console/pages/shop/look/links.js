@@ -4,9 +4,10 @@ import { useList, useResource } from '../../../lib/api.js';
 import { t } from '../../../lib/i18n.js';
 import { html, useEffect, useState } from '../../../lib/ui.js';
 import { Badge, Icon, Tool } from '../../../components/basic.js';
+import { Dialog } from '../../../components/dialog.js';
 import { Text } from '../../../components/fields.js';
 import { AddButton, Group } from '../../../components/inputs.js';
-import { Dialog, Item } from '../../../components/overlay.js';
+import { Item } from '../../../components/overlay.js';
 import { previewOf } from './editor.js';
 import { firstText } from './words.js';
 
