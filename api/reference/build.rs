@@ -1,5 +1,8 @@
 //! Embeds the files of the API reference.
 
+use agora_embed::{Bundle, Folder, embed};
+
 fn main() -> std::io::Result<()> {
-    agora_embed::embed("reference", &[(".", &["index.html", "page"])])
+    let folders = &[Folder { source: ".", files: &["index.html", "page"], served_in: "" }];
+    embed("reference", &Bundle { folders, ..Bundle::default() })
 }

@@ -5,6 +5,7 @@
 //! load.
 
 use std::{
+    collections::BTreeSet,
     env,
     fmt::Write as _,
     fs, io,
@@ -14,27 +15,39 @@ use std::{
 
 use flate2::{Compression, write::GzEncoder};
 
-/// Writes the list `name.rs` of the files in some folders, which are relative to the crate.
-///
-/// # Errors
-/// A file cannot be read or written.
-pub fn embed(name: &str, folders: &[(&str, &[&str])]) -> io::Result<()> {
-    embed_with_data(name, folders, &[])
+/// Files that are served below one address.
+#[derive(Default)]
+pub struct Bundle<'a> {
+    pub folders: &'a [Folder<'a>],
+    /// Modules that export a JSON file: each with its served path, and the path of the file.
+    pub data: &'a [(&'a str, &'a str)],
+    /// Replacements in scripts, for imports from a folder that is served under another name.
+    /// They are applied in this order.
+    pub imports: &'a [(&'a str, &'a str)],
 }
 
-/// Like [`embed`], and adds modules that export a JSON file: each with its path, and that of the file.
+pub struct Folder<'a> {
+    /// Relative to the crate.
+    pub source: &'a str,
+    /// The files and folders in `source` that are served.
+    pub files: &'a [&'a str],
+    /// Prefix of the served paths: empty, or ending in a slash.
+    pub served_in: &'a str,
+}
+
+/// Writes the list `name.rs` of the files of a bundle.
 ///
 /// # Errors
-/// A file cannot be read or written.
-pub fn embed_with_data(name: &str, folders: &[(&str, &[&str])], data: &[(&str, &str)]) -> io::Result<()> {
+/// A file cannot be read or written, or two files would be served at the same path.
+pub fn embed(name: &str, bundle: &Bundle<'_>) -> io::Result<()> {
     let root = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR").ok_or(io::ErrorKind::NotFound)?);
     let out = PathBuf::from(env::var_os("OUT_DIR").ok_or(io::ErrorKind::NotFound)?);
     let mut contents = Vec::new();
-    for (folder, served) in folders {
-        let base = root.join(folder);
+    for Folder { source, files: served, served_in } in bundle.folders {
+        let base = root.join(source);
         let mut files = Vec::new();
         for one in *served {
-            println!("cargo::rerun-if-changed={folder}/{one}");
+            println!("cargo::rerun-if-changed={source}/{one}");
             walk(&base.join(one), &mut files)?;
         }
         files.sort();
@@ -48,16 +61,23 @@ pub fn embed_with_data(name: &str, folders: &[(&str, &[&str])], data: &[(&str, &
             // The comments of third-party code contain its licences.
             let is_own_code = path.ends_with(".js") || path.ends_with(".css");
             if is_own_code && !path.contains("vendor/") {
-                content = compacted(&String::from_utf8(content).map_err(io::Error::other)?).into_bytes();
+                let code = compacted(&String::from_utf8(content).map_err(io::Error::other)?);
+                content = bundle.imports.iter().fold(code, |code, (from, to)| code.replace(from, to)).into_bytes();
             }
-            contents.push((path, content));
+            contents.push((format!("{served_in}{path}"), content));
         }
     }
-    for (path, file) in data {
+    for (path, file) in bundle.data {
         println!("cargo::rerun-if-changed={file}");
         let module = format!("export default {}", fs::read_to_string(root.join(file))?);
         contents.push(((*path).to_owned(), module.into_bytes()));
     }
+
+    let mut paths = BTreeSet::new();
+    if let Some((path, _)) = contents.iter().find(|(path, _)| !paths.insert(path)) {
+        return Err(io::Error::other(format!("two files would be served as {path}: rename one")));
+    }
+
     let mut list = String::from("&[\n");
     for (number, (path, content)) in contents.iter().enumerate() {
         let plain = out.join(format!("{name}-{number}"));
