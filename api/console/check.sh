@@ -79,7 +79,7 @@ providers=$!
 
 echo "installing the tools"
 mkdir "$work/api"
-cp -r "$here" "$here/../src" "$here/../base" "$here/../subjects" "$here/../files" "$here/../storefront" "$here/../reference" "$here/../record" \
+cp -r "$here" "$here/../browser" "$here/../src" "$here/../base" "$here/../subjects" "$here/../files" "$here/../storefront" "$here/../reference" "$here/../record" \
     "$here/../texts" "$here/../language" "$here/../papers" "$here/../docs" "$here/../sdk" "$here/../examples" "$work/api/"
 ln -s "$here/../../actors" "$here/../../node" "$work/"
 ln -s "$here/../miniprogram" "$work/api/"

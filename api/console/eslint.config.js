@@ -1,11 +1,11 @@
-// ESLint's recommended rules, for the console, the storefront, the API reference and the examples. Paths are relative to the
-// folder above, where `npm run lint` starts ESLint so that it reaches all of them.
+// ESLint's recommended rules, for the console, the storefront, the API reference, their shared code and the examples. Paths are
+// relative to the folder above, where `npm run lint` starts ESLint so that it reaches all of them.
 
 import js from '@eslint/js';
 import globals from 'globals';
 
 export default [
-  { ignores: ['console/vendor/', '**/dist/'] },
+  { ignores: ['browser/vendor/', '**/dist/'] },
   js.configs.recommended,
   // `const { cursor, ...rest } = query` names a field in order to leave it out.
   { rules: { 'no-unused-vars': ['error', { ignoreRestSiblings: true }] } },

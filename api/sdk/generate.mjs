@@ -1,7 +1,7 @@
 // Writes src/api.ts from the OpenAPI document.
 
 import { readFileSync, writeFileSync } from 'node:fs';
-import { namedTypes, type } from '../console/tools/schema-types.mjs';
+import { namedTypes, type } from './schema-types.mjs';
 
 const record = JSON.parse(readFileSync(new URL('../record/openapi.json', import.meta.url), 'utf8'));
 

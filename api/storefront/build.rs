@@ -6,7 +6,7 @@ use agora_embed::{Bundle, Folder, embed};
 
 const OF_STOREFRONT: &[&str] =
     &["buying.css", "catalogue.css", "look.css", "reviews.css", "shop.css", "shop.js", "shop.svg", "status.css"];
-/// Files of the console that the storefront needs too.
+/// The shared style sheets and their typeface.
 const SHARED: &[&str] = &["style/agora.css", "style/widgets.css", "vendor/figtree.woff2"];
 /// The shared modules that the scripts of cart, checkout and account import.
 const MODULES: &[&str] = &[
@@ -41,13 +41,14 @@ const COUNTRIES: (&str, &str) = ("console/vendor/countries.js", "../../actors/do
 fn main() -> io::Result<()> {
     let folders = &[
         Folder { source: ".", files: &["buying"], served_in: "storefront/" },
-        Folder { source: "../console", files: MODULES, served_in: "console/" },
+        // Scripts of merchants may import these addresses.
+        Folder { source: "../browser", files: MODULES, served_in: "console/" },
     ];
-    embed("modules", &Bundle { folders, data: &[COUNTRIES], imports: &[] })?;
+    embed("modules", &Bundle { folders, data: &[COUNTRIES], imports: &[("../browser/", "../console/")] })?;
 
     let folders = &[
         Folder { source: ".", files: OF_STOREFRONT, served_in: "" },
-        Folder { source: "../console", files: SHARED, served_in: "" },
+        Folder { source: "../browser", files: SHARED, served_in: "" },
     ];
     embed("storefront", &Bundle { folders, ..Bundle::default() })
 }

@@ -58,13 +58,13 @@ def crates(program: Component) -> list[Component]:
 
 
 def browser_code(program: Component) -> list[Component]:
-    """Returns the npm packages that the console has copied: each has a licence there, or needs one that has."""
+    """Returns the npm packages that `api/browser` has copies of: each has a licence there, or needs one that has."""
     console = ROOT / "api/console"
     lock = json.loads((console / "package-lock.json").read_text())["packages"]
     packages = {path.removeprefix("node_modules/"): one for path, one in lock.items()}
     found = []
     for name, package in packages.items():
-        notice = console / f"vendor/licences/{name.lstrip('@').replace('/', '-')}.txt"
+        notice = ROOT / f"api/browser/vendor/licences/{name.lstrip('@').replace('/', '-')}.txt"
         if notice.exists():
             for one in [name, *package.get("dependencies", {})]:
                 found.append(Component("npm", one, packages[one]["version"], packages[one]["license"], None, [notice]))

@@ -25,7 +25,7 @@ const FILES: &[(&str, &str)] = &[
     ("sdk/example/tsconfig.json", include_str!("../../api/sdk/example/tsconfig.json")),
     ("sdk/generate.mjs", include_str!("../../api/sdk/generate.mjs")),
     ("sdk/package.json", include_str!("../../api/sdk/package.json")),
-    ("sdk/schema-types.mjs", include_str!("../../api/console/tools/schema-types.mjs")),
+    ("sdk/schema-types.mjs", include_str!("../../api/sdk/schema-types.mjs")),
     ("sdk/src/client.ts", include_str!("../../api/sdk/src/client.ts")),
     ("sdk/src/index.ts", include_str!("../../api/sdk/src/index.ts")),
     ("sdk/src/money.ts", include_str!("../../api/sdk/src/money.ts")),
@@ -34,7 +34,7 @@ const FILES: &[(&str, &str)] = &[
 ];
 
 /// The folders of the source from which scripts read a file. That file is written beside the script instead.
-const SOURCE_FOLDERS: [&str; 3] = ["../console/tools/", "../record/", "../../subjects/providers/src/apps/"];
+const SOURCE_FOLDERS: [&str; 2] = ["../record/", "../../subjects/providers/src/apps/"];
 
 const CONTENTS: &str = "  sdk          the TypeScript SDK, with an example shop: see its README.md
   payment-app  a payment provider in one file

@@ -1,10 +1,10 @@
 // The steps that staff can take with a resource. Each opens a dialog, and is a POST below the resource.
 
 import { send } from '../lib/api.js';
-import { t } from '../lib/i18n.js';
+import { t } from '../../browser/lib/i18n.js';
 import { may } from '../lib/session.js';
-import { html, useState } from '../lib/ui.js';
-import { Icon } from './basic.js';
+import { html, useState } from '../../browser/lib/ui.js';
+import { Icon } from '../../browser/components/basic.js';
 import { FormDialog } from './dialog-form.js';
 import { useWrite } from './edit.js';
 import { Item, Menu } from './overlay.js';

@@ -1,6 +1,6 @@
 // The actor of an event, in words.
 
-import { t } from '../lib/i18n.js';
+import { t } from '../../browser/lib/i18n.js';
 
 /** Returns the name and the icon of a kind of actors. @param {string} actor @returns {string[]} */
 export const actorKind = actor =>

@@ -1,12 +1,12 @@
 // Postal addresses, and the country and region that determine tax and shipping fees.
 
-import { t } from '../lib/i18n.js';
-import { addressText, countries, listedCode, placeName, regionsOf } from '../lib/regions.js';
-import { html } from '../lib/ui.js';
-import { Text } from './fields.js';
+import { t } from '../../browser/lib/i18n.js';
+import { addressText, countries, listedCode, placeName, regionsOf } from '../../browser/lib/regions.js';
+import { html } from '../../browser/lib/ui.js';
+import { Text } from '../../browser/components/fields.js';
 import { Code, Optional } from './inputs.js';
 
-/** @typedef {import('../types').Address} Address */
+/** @typedef {import('../../browser/types').Address} Address */
 /** @typedef {import('./form.js').Binder} Binder */
 
 /** @param {{ of: Address }} props */

@@ -1,17 +1,17 @@
 // Naming and choosing agents and their tiers.
 
 import { useResource } from '../lib/api.js';
-import { money } from '../lib/format.js';
-import { comma, t } from '../lib/i18n.js';
-import { href } from '../lib/router.js';
+import { money } from '../../browser/lib/format.js';
+import { comma, t } from '../../browser/lib/i18n.js';
+import { href } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html, useState } from '../lib/ui.js';
-import { Badge } from './basic.js';
+import { html, useState } from '../../browser/lib/ui.js';
+import { Badge } from '../../browser/components/basic.js';
 import { Finder } from './finder.js';
 import { AddButton, Code, Group } from './inputs.js';
 import { ActionDialog } from './overlay.js';
 
-/** @typedef {import('../types').Agent} Agent */
+/** @typedef {import('../../browser/types').Agent} Agent */
 /** @typedef {import('./form.js').Bound} Bound */
 
 const TIER_CHARS_MAX = 40;
@@ -41,7 +41,7 @@ export function useAgent(id) {
   return data?.id === id ? data : undefined;
 }
 
-/** @returns {import('../types').AgentTier[]} */
+/** @returns {import('../../browser/types').AgentTier[]} */
 export const useTiers = () => useResource(may('agents:read') && '/agents/tiers').data?.data ?? [];
 
 /** Reads the name unless it is given. @param {{ id: string, name?: string | null }} props */

@@ -1,10 +1,10 @@
 // The external id and the metadata that programs have stored on an object.
 
 import { send } from '../lib/api.js';
-import { t } from '../lib/i18n.js';
-import { html, useState } from '../lib/ui.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { FormDialog } from './dialog-form.js';
-import { Text } from './fields.js';
+import { Text } from '../../browser/components/fields.js';
 import { Card, Pairs } from './page.js';
 
 /** @param {{ of?: { external_id?: string | null, metadata?: Record<string, string> } }} props */

@@ -1,17 +1,17 @@
 // Requests that a second person has to approve.
 
 import { useResource } from '../lib/api.js';
-import { t } from '../lib/i18n.js';
+import { t } from '../../browser/lib/i18n.js';
 import { isManual } from '../lib/payments.js';
 import { may, session } from '../lib/session.js';
-import { html } from '../lib/ui.js';
+import { html } from '../../browser/lib/ui.js';
 import { useSetting } from './choices.js';
 import { Tabs } from './page.js';
 
 /** Returns whether the person is an owner, and no other member of staff could approve. */
 export function useWorksAlone() {
   const me = session.value?.staff;
-  /** @type {import('../types').Staff[] | undefined} */
+  /** @type {import('../../browser/types').Staff[] | undefined} */
   const staff = useResource(me?.role === 'OWNER' && '/staff', { limit: 200 }).data?.data;
   const reviewers = staff?.filter(one => ['OWNER', 'FINANCE'].includes(one.role) && one.status === 'ACTIVE');
   return !!reviewers?.every(one => one.id === me?.id || (one.needs_password && !one.identities?.length));
@@ -26,7 +26,7 @@ export function useNeedsOther() {
 
 /**
  * Returns whether the person has recorded cash or a transfer for an order, and somebody else has to confirm its refund.
- * @param {import('../types').Order} [order]
+ * @param {import('../../browser/types').Order} [order]
  */
 export function useIsOwnReceipt(order) {
   const me = session.value?.staff;

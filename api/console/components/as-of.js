@@ -1,11 +1,11 @@
 // Shows a page as it was: the control that sets `as_of` in the URL, and the banner of such a page.
 
-import { clock, fromShopTime, time, today, toShopTime } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { route, setQuery } from '../lib/router.js';
-import { html, useState } from '../lib/ui.js';
-import { Icon } from './basic.js';
-import { Text } from './fields.js';
+import { clock, fromShopTime, time, today, toShopTime } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { route, setQuery } from '../../browser/lib/router.js';
+import { html, useState } from '../../browser/lib/ui.js';
+import { Icon } from '../../browser/components/basic.js';
+import { Text } from '../../browser/components/fields.js';
 import { Item, Menu } from './overlay.js';
 import { Card, UnloadedCard } from './page.js';
 import { Banner, Empty } from './state.js';

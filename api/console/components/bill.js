@@ -1,12 +1,12 @@
 // How the price of a quote or an order comes about. All amounts are the server's.
 
 import { calculate } from '../lib/api.js';
-import { money, time } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { html, useEffect, useState } from '../lib/ui.js';
-import { Icon, Money } from './basic.js';
+import { money, time } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, useEffect, useState } from '../../browser/lib/ui.js';
+import { Icon, Money } from '../../browser/components/basic.js';
 
-/** @typedef {import('../types').Quote} Quote */
+/** @typedef {import('../../browser/types').Quote} Quote */
 
 /** Time without typing after which a price is requested, in ms. */
 const PAUSE_MS = 150;
@@ -81,7 +81,7 @@ const SALES = /^(PRODUCT|IMPORT)-SALE-/;
 export const priceListName = code =>
   code === OWN ? t('Own price') : SALES.test(code) ? t('Sale price') : t('Price list {code}', { code });
 
-/** @param {import('../types').Money} of */
+/** @param {import('../../browser/types').Money} of */
 export const negative = of => ({ ...of, amount: -of.amount || 0 });
 
 /** @param {{ of: Pick<Quote, 'lines'> & Partial<Quote> }} props */
@@ -103,9 +103,9 @@ export const Applied = ({ of: { promotions = [], promotion_names: names = {}, li
     `;
   });
 
-/** @param {{ of: Pick<Quote, 'totals'> & Partial<Quote> & { reduced?: import('../types').Money }, label: string }} props */
+/** @param {{ of: Pick<Quote, 'totals'> & Partial<Quote> & { reduced?: import('../../browser/types').Money }, label: string }} props */
 export function Totals({ of: { totals, shipping, payments = [], prices_include_tax: isIncluded, reduced }, label }) {
-  /** @param {string} name @param {import('../types').Money} amount @param {string} [look] */
+  /** @param {string} name @param {import('../../browser/types').Money} amount @param {string} [look] */
   const row = (name, amount, look) => html`
     <dt class=${look}>${name}</dt>
     <dd class=${look}>

@@ -1,8 +1,8 @@
 // Charts, sparklines and bars, as SVG: they follow the theme and the width of the page by themselves.
 
-import { t } from '../lib/i18n.js';
-import { fromShopTime, number, time } from '../lib/format.js';
-import { html, useLayoutEffect, useRef, useState } from '../lib/ui.js';
+import { t } from '../../browser/lib/i18n.js';
+import { fromShopTime, number, time } from '../../browser/lib/format.js';
+import { html, useLayoutEffect, useRef, useState } from '../../browser/lib/ui.js';
 
 /** Space around the lines, in pixels, without the labels on the left. */
 const [TOP, RIGHT, BOTTOM] = [8, 18, 28];

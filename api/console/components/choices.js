@@ -1,10 +1,10 @@
 // The options that settings offer to other pages. They are empty for people who may not read settings.
 
 import { get, useList, useResource } from '../lib/api.js';
-import { number } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
+import { number } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
 import { may, session } from '../lib/session.js';
-import { signal } from '../lib/ui.js';
+import { signal } from '../../browser/lib/ui.js';
 
 /** @typedef {[value: string, label: string][]} Options */
 
@@ -53,7 +53,7 @@ export const labelOf = (options, value) => options.find(([one]) => one === value
 
 /** Time after which the shop's own payment methods are read again. */
 const OWN_METHODS_MS = 60_000;
-const ownMethods = signal(/** @type {import('../types').OwnPaymentMethod[]} */ ([]));
+const ownMethods = signal(/** @type {import('../../browser/types').OwnPaymentMethod[]} */ ([]));
 let ownMethodsAt = 0;
 
 /** Pages show the codes of own methods if this fails. */

@@ -1,16 +1,16 @@
 // Individual coupons: their state, and issuing and revoking them.
 
 import { send, useList } from '../lib/api.js';
-import { t } from '../lib/i18n.js';
+import { t } from '../../browser/lib/i18n.js';
 import { may } from '../lib/session.js';
-import { html, useState } from '../lib/ui.js';
-import { Badge, Tool } from './basic.js';
+import { html, useState } from '../../browser/lib/ui.js';
+import { Badge, Tool } from '../../browser/components/basic.js';
 import { FormDialog } from './dialog-form.js';
-import { Text } from './fields.js';
+import { Text } from '../../browser/components/fields.js';
 import { CustomerField } from './finder.js';
 import { Optional } from './inputs.js';
 
-/** @typedef {import('../types').Coupon} Coupon */
+/** @typedef {import('../../browser/types').Coupon} Coupon */
 /** @typedef {import('./form.js').Binder} Binder */
 
 /** Label, tone and glyph of each status. @returns {import('../lib/payments.js').Statuses} */

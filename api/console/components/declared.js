@@ -4,8 +4,8 @@
 
 import { requests } from '../lib/declarations.js';
 import { fieldFault } from '../lib/faults.js';
-import { html } from '../lib/ui.js';
-import { Check, Period, Select, Text } from './fields.js';
+import { html } from '../../browser/lib/ui.js';
+import { Check, Period, Select, Text } from '../../browser/components/fields.js';
 import { Choices, Count, Minor, Percent, Rows } from './inputs.js';
 
 /**

@@ -1,7 +1,7 @@
 // A dialog whose fields are sent with one write.
 
-import { t } from '../lib/i18n.js';
-import { html, useState } from '../lib/ui.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { tidy, useWrite } from './edit.js';
 import { useDraft } from './form.js';
 import { ActionDialog } from './overlay.js';

@@ -1,8 +1,8 @@
 // An area for choosing or dropping one file.
 
-import { t } from '../lib/i18n.js';
-import { html, useState } from '../lib/ui.js';
-import { Icon } from './basic.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, useState } from '../../browser/lib/ui.js';
+import { Icon } from '../../browser/components/basic.js';
 
 /** @param {{ accept: string, hint: string, busy: boolean, onPick: (file: File) => void }} props */
 export function DropFile({ accept, hint, busy, onPick }) {

@@ -2,15 +2,15 @@
 // version that was loaded. If somebody else was faster, both versions are shown field by field.
 
 import { Problem, refresh, send } from '../lib/api.js';
-import { home, money, time } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { beforeLeaving, go } from '../lib/router.js';
-import { html, useEffect, useRef, useState } from '../lib/ui.js';
-import { Icon } from './basic.js';
-import { Dialog } from './dialog.js';
+import { home, money, time } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { beforeLeaving, go } from '../../browser/lib/router.js';
+import { html, useEffect, useRef, useState } from '../../browser/lib/ui.js';
+import { Icon } from '../../browser/components/basic.js';
+import { Dialog } from '../../browser/components/dialog.js';
 import { bind, SaveBar, useForm } from './form.js';
 import { DialogButtons } from './overlay.js';
-import { toast } from './toast.js';
+import { toast } from '../../browser/components/toast.js';
 
 /**
  * @typedef {{ name: string, label: string, show?: (value: any) => any }} EditField

@@ -1,13 +1,13 @@
 // The button that downloads a table for a spreadsheet.
 
 import { get } from '../lib/api.js';
-import { download } from '../lib/browser.js';
-import { today } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { route } from '../lib/router.js';
-import { html, useState } from '../lib/ui.js';
-import { Icon } from './basic.js';
-import { toast } from './toast.js';
+import { download } from '../../browser/lib/browser.js';
+import { today } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { route } from '../../browser/lib/router.js';
+import { html, useState } from '../../browser/lib/ui.js';
+import { Icon } from '../../browser/components/basic.js';
+import { toast } from '../../browser/components/toast.js';
 
 /**
  * Returns the `query` of an export that has the page's dates, and its filters with these names.

@@ -1,12 +1,12 @@
 // A search field that adds what it finds, such as products to an order.
 
 import { useResource } from '../lib/api.js';
-import { readableEmail } from '../lib/email.js';
-import { home, money } from '../lib/format.js';
-import { colon, t } from '../lib/i18n.js';
-import { html, useEffect, useRef, useState } from '../lib/ui.js';
-import { Icon, Thumb } from './basic.js';
-import { Text } from './fields.js';
+import { readableEmail } from '../../browser/lib/email.js';
+import { home, money } from '../../browser/lib/format.js';
+import { colon, t } from '../../browser/lib/i18n.js';
+import { html, useEffect, useRef, useState } from '../../browser/lib/ui.js';
+import { Icon, Thumb } from '../../browser/components/basic.js';
+import { Text } from '../../browser/components/fields.js';
 
 /**
  * Results are chosen with a click, or with the arrow keys and Enter.
@@ -95,7 +95,7 @@ export function Finder({ label, placeholder, path, onPick, show, isOff, onAdd, a
   `;
 }
 
-/** @typedef {import('../types').Customer} Customer */
+/** @typedef {import('../../browser/types').Customer} Customer */
 
 /** @param {{ value?: Customer, onInput: (next: Customer | null) => void, [more: string]: any }} props */
 export const CustomerField = ({ value, onInput, ...more }) =>

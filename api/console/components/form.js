@@ -1,10 +1,10 @@
 // A form that tracks changes. JSON pointers assign the API's errors to fields.
 
-import { t } from '../lib/i18n.js';
-import { html, useLayoutEffect, useState } from '../lib/ui.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, useLayoutEffect, useState } from '../../browser/lib/ui.js';
 import { useKeys } from '../lib/keys.js';
-import { beforeLeaving } from '../lib/router.js';
-import { Icon } from './basic.js';
+import { beforeLeaving } from '../../browser/lib/router.js';
+import { Icon } from '../../browser/components/basic.js';
 
 /**
  * Keeps edits apart from the loaded values, so that only changed fields are saved.

@@ -1,12 +1,12 @@
 // What the list of gift cards and the page of one card share.
 
-import { t } from '../lib/i18n.js';
-import { html } from '../lib/ui.js';
-import { statusBadge } from './basic.js';
-import { Text } from './fields.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html } from '../../browser/lib/ui.js';
+import { statusBadge } from '../../browser/components/basic.js';
+import { Text } from '../../browser/components/fields.js';
 import { Moment } from './inputs.js';
 
-/** @typedef {import('../types').GiftCardDetails} GiftCard */
+/** @typedef {import('../../browser/types').GiftCardDetails} GiftCard */
 
 /** @param {{ last_characters: string }} card */
 export const cardName = card => `···· ${card.last_characters}`;

@@ -1,21 +1,21 @@
 // What the bell opens: the problems that are open now, which need no channel, and the messages to staff.
 
 import { refresh, send, useResource } from '../lib/api.js';
-import { ago } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { href } from '../lib/router.js';
+import { ago } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { href } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
 import { useStuckMessages } from '../lib/stuck-messages.js';
-import { html, useEffect, useState } from '../lib/ui.js';
+import { html, useEffect, useState } from '../../browser/lib/ui.js';
 import { Item } from './overlay.js';
 import { Empty, Fault, Loading } from './state.js';
 import { useSteadyRows } from './steady.js';
 
-/** @typedef {import('../types').InboxItem} InboxItem */
+/** @typedef {import('../../browser/types').InboxItem} InboxItem */
 
 const MESSAGES_SHOWN = 30;
 
-/** @param {{ tasks?: import('../types').Tasks }} props */
+/** @param {{ tasks?: import('../../browser/types').Tasks }} props */
 function Problems({ tasks }) {
   const { data: stopped } = useResource(may('payments:read') && '/lanes/dead-letters');
   const stuck = useStuckMessages();
@@ -68,7 +68,7 @@ function NoMessages() {
   `;
 }
 
-/** @param {{ tasks?: import('../types').Tasks }} props */
+/** @param {{ tasks?: import('../../browser/types').Tasks }} props */
 export default function Inbox({ tasks }) {
   const { data, error, asked } = useResource('/me/inbox', { limit: MESSAGES_SHOWN });
   const latest = /** @type {InboxItem[]} */ (data?.data ?? []);

@@ -1,10 +1,10 @@
 // Fields of rules and settings: optional numbers, times and lists. An empty field is `null`, as in the API.
 
-import { digits, fromShopTime, home, scaled, toShopTime, withLocalPoint } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { html, useEffect, useState } from '../lib/ui.js';
-import { Icon, Tool } from './basic.js';
-import { Check, Field, Parsed, Select, Text } from './fields.js';
+import { digits, fromShopTime, home, scaled, toShopTime, withLocalPoint } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, useEffect, useState } from '../../browser/lib/ui.js';
+import { Icon, Tool } from '../../browser/components/basic.js';
+import { Check, Field, Parsed, Select, Text } from '../../browser/components/fields.js';
 
 /** @typedef {import('./form.js').Bound & { help?: any, [more: string]: any }} Props */
 

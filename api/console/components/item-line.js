@@ -1,10 +1,10 @@
 // A line of an order in a refund, parcel or case.
 
-import { entryText } from '../lib/field-text.js';
-import { html } from '../lib/ui.js';
-import { Thumb } from './basic.js';
+import { entryText } from '../../browser/lib/field-text.js';
+import { html } from '../../browser/lib/ui.js';
+import { Thumb } from '../../browser/components/basic.js';
 
-/** The values of own fields. @param {{ of?: import('../types').FieldEntry[] }} props */
+/** The values of own fields. @param {{ of?: import('../../browser/types').FieldEntry[] }} props */
 export const Entries = ({ of }) =>
   of?.map(entry => html`
     <small key=${entry.key} class="entered" dir="auto">
@@ -12,7 +12,7 @@ export const Entries = ({ of }) =>
     </small>
   `);
 
-/** @param {{ of: import('../types').OrderLine, note: string, children: any }} props */
+/** @param {{ of: import('../../browser/types').OrderLine, note: string, children: any }} props */
 export const ItemLine = ({ of: { name, picture, field_entries }, note, children }) => html`
   <div class="line item-line" data-gap="l">
     <${Thumb} of=${picture} name=${name} />

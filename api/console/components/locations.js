@@ -1,10 +1,10 @@
 // Choosing and naming the locations of stock.
 
 import { useResource } from '../lib/api.js';
-import { t } from '../lib/i18n.js';
+import { t } from '../../browser/lib/i18n.js';
 import { may } from '../lib/session.js';
-import { html } from '../lib/ui.js';
-import { Select } from './fields.js';
+import { html } from '../../browser/lib/ui.js';
+import { Select } from '../../browser/components/fields.js';
 
 /** @typedef {{ id: string, name: string, code: string, address: string, priority?: number }} NamedLocation */
 

@@ -1,8 +1,8 @@
 // The number of a log entry, for those who see technical details.
 
-import { t } from '../lib/i18n.js';
+import { t } from '../../browser/lib/i18n.js';
 import { isTechnical } from '../lib/technical.js';
-import { html } from '../lib/ui.js';
+import { html } from '../../browser/lib/ui.js';
 
 /** The log entry that contains the change. With `isShort`, a long number shows only its end. @param {{ of: number, isShort?: boolean }} props */
 export const Index = ({ of, isShort }) =>

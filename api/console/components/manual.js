@@ -1,11 +1,11 @@
 // The panel with the merchant's manual. It is no dialog: the page beside it stays in use.
 
-import { language, t } from '../lib/i18n.js';
+import { language, t } from '../../browser/lib/i18n.js';
 import { readTopics } from '../lib/manual.js';
 import { helpTopic, placeHref, placeOf } from '../lib/places.js';
-import { match, route } from '../lib/router.js';
-import { html, useEffect, useLayoutEffect, useRef, useState } from '../lib/ui.js';
-import { Icon, Tool } from './basic.js';
+import { match, route } from '../../browser/lib/router.js';
+import { html, useEffect, useLayoutEffect, useRef, useState } from '../../browser/lib/ui.js';
+import { Icon, Tool } from '../../browser/components/basic.js';
 import { Empty, Loading } from './state.js';
 
 /** @typedef {import('../lib/manual.js').Topic} Topic */

@@ -2,11 +2,11 @@
 
 import { calculate, sendFile, useResource } from '../lib/api.js';
 import { fieldFault } from '../lib/faults.js';
-import { t } from '../lib/i18n.js';
-import { productPicture } from '../lib/photos.js';
-import { html, useLayoutEffect, useRef, useState } from '../lib/ui.js';
-import { Tool } from './basic.js';
-import { Field, Segments } from './fields.js';
+import { t } from '../../browser/lib/i18n.js';
+import { productPicture } from '../../browser/lib/photos.js';
+import { html, useLayoutEffect, useRef, useState } from '../../browser/lib/ui.js';
+import { Tool } from '../../browser/components/basic.js';
+import { Field, Segments } from '../../browser/components/fields.js';
 import { Banner, Loading, Reason } from './state.js';
 
 /** @typedef {HTMLTextAreaElement} Box */

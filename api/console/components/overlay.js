@@ -1,10 +1,10 @@
 // Menus and dialogs. They use the browser's popover and <dialog>, which handle focus, Escape and
 // screen readers.
 
-import { t } from '../lib/i18n.js';
-import { html, useId, useLayoutEffect, useRef, useState } from '../lib/ui.js';
-import { Icon } from './basic.js';
-import { Dialog } from './dialog.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, useId, useLayoutEffect, useRef, useState } from '../../browser/lib/ui.js';
+import { Icon } from '../../browser/components/basic.js';
+import { Dialog } from '../../browser/components/dialog.js';
 import { Reason } from './state.js';
 
 /**

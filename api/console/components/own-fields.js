@@ -1,14 +1,14 @@
 // The own fields of an object in the console. Nothing is shown in a shop that has none.
 
 import { useList } from '../lib/api.js';
-import { t } from '../lib/i18n.js';
+import { t } from '../../browser/lib/i18n.js';
 import { may } from '../lib/session.js';
-import { html } from '../lib/ui.js';
-import { OwnFieldInput, valueIn } from './own-field.js';
+import { html } from '../../browser/lib/ui.js';
+import { OwnFieldInput, valueIn } from '../../browser/components/own-field.js';
 import { Card } from './page.js';
 import { PictureField } from './picture-field.js';
 
-/** @typedef {import('../types').OwnField} OwnField */
+/** @typedef {import('../../browser/types').OwnField} OwnField */
 /** @typedef {import('./form.js').Binder} Binder */
 
 /** Returns the fields that are not archived, in their order. @param {string} on @returns {OwnField[]} */

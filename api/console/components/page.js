@@ -1,13 +1,13 @@
 // The page frame, and components that most pages use.
 
 import { curl, heard } from '../lib/api.js';
-import { t } from '../lib/i18n.js';
+import { t } from '../../browser/lib/i18n.js';
 import { groupOf, helpTopic, placeHref, placeOf, waitingIn } from '../lib/places.js';
-import { href, route } from '../lib/router.js';
+import { href, route } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
 import { isTechnical } from '../lib/technical.js';
-import { html, useEffect, useRef } from '../lib/ui.js';
-import { Copy, Icon } from './basic.js';
+import { html, useEffect, useRef } from '../../browser/lib/ui.js';
+import { Copy, Icon } from '../../browser/components/basic.js';
 import { Index } from './log-entry.js';
 import { Menu } from './overlay.js';
 import { Banner, Fault, Loading, Notices } from './state.js';

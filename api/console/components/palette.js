@@ -1,15 +1,15 @@
 // The results of the command palette (Ctrl K): pages, orders, products, customers, actions and topics of the manual.
 
 import { get } from '../lib/api.js';
-import { language, t } from '../lib/i18n.js';
+import { language, t } from '../../browser/lib/i18n.js';
 import { useShopLink } from '../lib/opening.js';
-import { shortNumber } from '../lib/orders.js';
+import { shortNumber } from '../../browser/lib/orders.js';
 import { helpTopic, isInUse, placeHref } from '../lib/places.js';
-import { href } from '../lib/router.js';
+import { href } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html, useEffect, useLayoutEffect, useState } from '../lib/ui.js';
+import { html, useEffect, useLayoutEffect, useState } from '../../browser/lib/ui.js';
 import { findSections, plain } from '../pages/settings/sections.js';
-import { Icon } from './basic.js';
+import { Icon } from '../../browser/components/basic.js';
 
 /** Icon and address of a result, by its kind. */
 const kinds = {
@@ -43,7 +43,7 @@ async function findParcels(text, signal) {
 
 /** @param {string} q @param {AbortSignal} signal */
 async function findAgents(q, signal) {
-  /** @type {import('../types').Agent[]} */
+  /** @type {import('../../browser/types').Agent[]} */
   const agents = may('agents:read') ? (await get('/agents', { q, limit: 3 }, signal)).body.data : [];
   return agents.map(({ id, name }) => ({ kind: 'agent', id, title: name, note: t('Agent') }));
 }

@@ -1,16 +1,16 @@
 // The orders that another shop has taken, where other pages show them.
 
 import { useResource } from '../lib/api.js';
-import { readableEmail } from '../lib/email.js';
-import { money, time } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { href } from '../lib/router.js';
+import { readableEmail } from '../../browser/lib/email.js';
+import { money, time } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { href } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html } from '../lib/ui.js';
-import { Badge } from './basic.js';
+import { html } from '../../browser/lib/ui.js';
+import { Badge } from '../../browser/components/basic.js';
 import { Card } from './page.js';
 
-/** @typedef {import('../types').PastOrder} PastOrder */
+/** @typedef {import('../../browser/types').PastOrder} PastOrder */
 
 const ROWS_SHOWN_MAX = 5;
 

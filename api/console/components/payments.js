@@ -1,21 +1,21 @@
 // What the pages of payments, refunds and reconciliations have in common.
 
 import { useList, useResource } from '../lib/api.js';
-import { ago, money, time } from '../lib/format.js';
-import { comma, t } from '../lib/i18n.js';
+import { ago, money, time } from '../../browser/lib/format.js';
+import { comma, t } from '../../browser/lib/i18n.js';
 import { paymentStatuses, refundStatuses, shownStatus } from '../lib/payments.js';
-import { href } from '../lib/router.js';
+import { href } from '../../browser/lib/router.js';
 import { may, session } from '../lib/session.js';
-import { html } from '../lib/ui.js';
+import { html } from '../../browser/lib/ui.js';
 import { usePost } from './actions.js';
-import { Badge, Copy, Icon, Money, OrderNo, statusBadge, Time } from './basic.js';
+import { Badge, Copy, Icon, Money, OrderNo, statusBadge, Time } from '../../browser/components/basic.js';
 import { logEntry } from './log-entry.js';
 import { negative } from './bill.js';
 import { paymentMethods } from './choices.js';
 import { Card, Pairs } from './page.js';
 import { Banner } from './state.js';
 
-/** @typedef {import('../types').Refund} Refund */
+/** @typedef {import('../../browser/types').Refund} Refund */
 /** @typedef {import('../lib/payments.js').Statuses} Statuses */
 
 /** @param {string} method */
@@ -48,7 +48,7 @@ export const pageOfDocument = id =>
     }[id.slice(0, 4)] ?? `/reconciliations/${id}`,
   );
 
-/** @param {import('../types').PaymentAttempt} payment */
+/** @param {import('../../browser/types').PaymentAttempt} payment */
 export const paymentBadge = ({ status, in_transit }) =>
   statusBadge(
     { ...paymentStatuses(), IN_TRANSIT: [t('With the buyer’s bank'), 'info', 'half'] },
@@ -105,7 +105,7 @@ export const moneyColumns = (statuses, own) =>
     },
   ]);
 
-/** A line of a card. @param {{ icon: string, name: any, to?: string, note?: any, badge?: any, amount: import('../types').Money }} props */
+/** A line of a card. @param {{ icon: string, name: any, to?: string, note?: any, badge?: any, amount: import('../../browser/types').Money }} props */
 export const MoneyRow = ({ icon, name, to, note, badge, amount }) => html`
   <div class="card-part line" data-gap="l">
     <${Icon} name=${icon} />
@@ -154,7 +154,7 @@ export const useOfOrder = (path, order_no) =>
 
 /** The figures of a refund or of its preview. @param {{ of: Refund }} props */
 export function RefundFigures({ of: { amount, shipping, tax, withheld, left, coupons_returned, gifts_kept } }) {
-  const row = (/** @type {string} */ label, /** @type {import('../types').Money} */ part) =>
+  const row = (/** @type {string} */ label, /** @type {import('../../browser/types').Money} */ part) =>
     part.amount !== 0 && [label, money(part)];
   return html`
     <${Pairs}
@@ -172,7 +172,7 @@ export function RefundFigures({ of: { amount, shipping, tax, withheld, left, cou
   `;
 }
 
-/** Reports failed calls to the provider. @param {{ of: import('../types').PaymentAttempt | Refund, canRedeliver?: boolean }} props */
+/** Reports failed calls to the provider. @param {{ of: import('../../browser/types').PaymentAttempt | Refund, canRedeliver?: boolean }} props */
 export function CallNotice({ of: { id, calls }, canRedeliver = true }) {
   const { busy, post, failure } = usePost();
   if (!calls?.last_error) return null;
@@ -210,7 +210,7 @@ export function Principal({ id }) {
   return html`<span title=${id}>${id === me?.id ? me.name : (data?.name ?? (isStaff ? t('Staff') : t('A program')))}</span>`;
 }
 
-/** @param {{ of: import('../types').PaymentAttempt | Refund | import('../types').Reversal | import('../types').Commission, more?: any[] }} props */
+/** @param {{ of: import('../../browser/types').PaymentAttempt | Refund | import('../../browser/types').Reversal | import('../../browser/types').Commission, more?: any[] }} props */
 export const RecordCard = ({ of, more = [] }) => html`
   <${Card}
     title=${t('Record')}
@@ -233,6 +233,6 @@ export const RecordCard = ({ of, more = [] }) => html`
   <//>
 `;
 
-/** Returns the day or the hours that a reconciliation covers. @param {import('../types').Reconciliation} one */
+/** Returns the day or the hours that a reconciliation covers. @param {import('../../browser/types').Reconciliation} one */
 export const coveredTime = ({ date, from, to }) =>
   date ? time(date, { dateStyle: 'medium', timeZone: 'UTC' }) : `${time(from)} – ${time(to, { timeStyle: 'short' })}`;

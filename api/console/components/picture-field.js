@@ -1,11 +1,11 @@
 // A field for one picture, whose value is its hash.
 
 import { sendFile } from '../lib/api.js';
-import { t } from '../lib/i18n.js';
-import { productPicture } from '../lib/photos.js';
-import { html, useRef, useState } from '../lib/ui.js';
-import { Icon, Tool } from './basic.js';
-import { Field } from './fields.js';
+import { t } from '../../browser/lib/i18n.js';
+import { productPicture } from '../../browser/lib/photos.js';
+import { html, useRef, useState } from '../../browser/lib/ui.js';
+import { Icon, Tool } from '../../browser/components/basic.js';
+import { Field } from '../../browser/components/fields.js';
 
 /**
  * `onInput` gets null when the picture is removed. `prepare` turns the chosen file into the one that is uploaded.

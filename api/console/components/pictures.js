@@ -1,10 +1,10 @@
 // The pictures of a product: upload, order, description, and the choice for a variant.
 
 import { sendFile } from '../lib/api.js';
-import { t } from '../lib/i18n.js';
-import { productPicture } from '../lib/photos.js';
-import { html, useRef, useState } from '../lib/ui.js';
-import { Icon, Thumb, Tool } from './basic.js';
+import { t } from '../../browser/lib/i18n.js';
+import { productPicture } from '../../browser/lib/photos.js';
+import { html, useRef, useState } from '../../browser/lib/ui.js';
+import { Icon, Thumb, Tool } from '../../browser/components/basic.js';
 import { Item, Menu } from './overlay.js';
 import { Card } from './page.js';
 import { Reason } from './state.js';

@@ -1,14 +1,14 @@
 // What the pages about disputes and refunds at a provider have in common.
 
-import { money, time } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { href } from '../lib/router.js';
-import { html } from '../lib/ui.js';
+import { money, time } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { href } from '../../browser/lib/router.js';
+import { html } from '../../browser/lib/ui.js';
 import { pageOfDocument, useOfOrder } from './payments.js';
 import { Banner } from './state.js';
 
-/** @typedef {import('../types').Reversal} Reversal */
-/** @typedef {import('../types').Refund} Refund */
+/** @typedef {import('../../browser/types').Reversal} Reversal */
+/** @typedef {import('../../browser/types').Refund} Refund */
 
 /** @param {Reversal} reversal */
 export function reversalTitle({ kind, amount }) {

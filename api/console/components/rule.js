@@ -2,16 +2,16 @@
 // pages that list, create, change, pause and delete them.
 
 import { send, useResource } from '../lib/api.js';
-import { now, number, time, today, toShopTime, zone } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { beforeLeaving, go, href } from '../lib/router.js';
+import { now, number, time, today, toShopTime, zone } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { beforeLeaving, go, href } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html, useState } from '../lib/ui.js';
-import { Badge, Icon, Time } from './basic.js';
+import { html, useState } from '../../browser/lib/ui.js';
+import { Badge, Icon, Time } from '../../browser/components/basic.js';
 import { AddTier, useTiers } from './agents.js';
 import { useLevels } from './choices.js';
 import { tidy, useEditor, useWrite } from './edit.js';
-import { Text } from './fields.js';
+import { Text } from '../../browser/components/fields.js';
 import { Choices, Code, Moment } from './inputs.js';
 import { Confirm, Item, Menu } from './overlay.js';
 import { Meter, Page, UnloadedCard } from './page.js';

@@ -1,11 +1,11 @@
 // The parts of two-step sign-in that the sign-in page and the own account share.
 
-import { download } from '../lib/browser.js';
-import { t } from '../lib/i18n.js';
-import { html } from '../lib/ui.js';
-import { Copy } from './basic.js';
-import { Text } from './fields.js';
-import { QrCode } from './qr-code.js';
+import { download } from '../../browser/lib/browser.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html } from '../../browser/lib/ui.js';
+import { Copy } from '../../browser/components/basic.js';
+import { Text } from '../../browser/components/fields.js';
+import { QrCode } from '../../browser/components/qr-code.js';
 
 /** @param {{ secret: string, uri: string }} props */
 export const AppSetup = ({ secret, uri }) => html`

@@ -1,9 +1,9 @@
 // Shows a password or key that the server returns only once.
 
-import { t } from '../lib/i18n.js';
-import { html } from '../lib/ui.js';
-import { Copy } from './basic.js';
-import { Dialog } from './dialog.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html } from '../../browser/lib/ui.js';
+import { Copy } from '../../browser/components/basic.js';
+import { Dialog } from '../../browser/components/dialog.js';
 
 /** @param {{ title: string, note: string, text: string, onClose: () => void }} props */
 export const Secret = ({ title, note, text, onClose }) => html`

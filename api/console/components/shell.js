@@ -1,19 +1,19 @@
 // The frame around every page: navigation, search, cluster status and user menu.
 
 import { heard, useResource } from '../lib/api.js';
-import { lang, languagesWith, loadWords, setLang, t } from '../lib/i18n.js';
+import { lang, languagesWith, loadWords, setLang, t } from '../../browser/lib/i18n.js';
 import { useKeys } from '../lib/keys.js';
 import { addPass, useOpening, useShopLink } from '../lib/opening.js';
 import { groupOf, helpTopic, menu, placeHref, placeOf, places, shopTasks, waitingIn } from '../lib/places.js';
-import { go, href, restrictLinks, route } from '../lib/router.js';
+import { go, href, restrictLinks, route } from '../../browser/lib/router.js';
 import { may, session, signOut } from '../lib/session.js';
 import { isTechnical, toggleTechnical, wantsTechnical } from '../lib/technical.js';
-import { html, signal, useEffect, useLayoutEffect, useRef, useState } from '../lib/ui.js';
-import { Icon } from './basic.js';
+import { html, signal, useEffect, useLayoutEffect, useRef, useState } from '../../browser/lib/ui.js';
+import { Icon } from '../../browser/components/basic.js';
 import { Index } from './log-entry.js';
 import { Item, Menu } from './overlay.js';
 import { Loading } from './state.js';
-import { Toasts, undoLatest } from './toast.js';
+import { Toasts, undoLatest } from '../../browser/components/toast.js';
 
 /** @typedef {import('../lib/places.js').Place} Place */
 
@@ -24,7 +24,7 @@ restrictLinks(path => {
   return (!place || may(place.needs)) && (!namesCustomers || may('customers:read'));
 });
 
-/** @type {import('../vendor/signals.js').Signal<'' | 'palette' | 'keys'>} */
+/** @type {import('../../browser/vendor/signals.js').Signal<'' | 'palette' | 'keys'>} */
 export const over = signal('');
 
 export const Mark = () => html`

@@ -1,22 +1,22 @@
 // What the pages that ship parcels have in common: the carrier, the tracking number, and printing.
 
 import { get, send, useResource } from '../lib/api.js';
-import { download } from '../lib/browser.js';
+import { download } from '../../browser/lib/browser.js';
 import { isLocal } from '../lib/foreign.js';
-import { home } from '../lib/format.js';
-import { OWN_DELIVERY, UNTRACKED_CARRIERS } from '../lib/fulfilment.js';
-import { isAtHome, t } from '../lib/i18n.js';
-import { shortNumber } from '../lib/orders.js';
-import { href } from '../lib/router.js';
+import { home } from '../../browser/lib/format.js';
+import { OWN_DELIVERY, UNTRACKED_CARRIERS } from '../../browser/lib/fulfilment.js';
+import { isAtHome, t } from '../../browser/lib/i18n.js';
+import { shortNumber } from '../../browser/lib/orders.js';
+import { href } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html, useState } from '../lib/ui.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { Button } from './actions.js';
-import { Icon } from './basic.js';
-import { Dialog } from './dialog.js';
+import { Icon } from '../../browser/components/basic.js';
+import { Dialog } from '../../browser/components/dialog.js';
 import { useWrite } from './edit.js';
-import { Select, Text } from './fields.js';
+import { Select, Text } from '../../browser/components/fields.js';
 import { Banner, Reason } from './state.js';
-import { toast } from './toast.js';
+import { toast } from '../../browser/components/toast.js';
 
 /** @typedef {import('./form.js').Bound} Bound */
 
@@ -26,10 +26,10 @@ const CARRIER_KEY = 'agora.carrier';
 /** Returns the carrier that was last chosen in this browser. */
 export const usualCarrier = () => localStorage.getItem(CARRIER_KEY) || OWN_DELIVERY;
 
-/** @returns {import('../types').Carrier[] | undefined} */
+/** @returns {import('../../browser/types').Carrier[] | undefined} */
 const useCarriers = () => useResource('/carriers').data?.data;
 
-/** @param {import('../types').Carrier} carrier */
+/** @param {import('../../browser/types').Carrier} carrier */
 const nameOf = carrier => (isAtHome('CN') ? carrier.chinese_name : carrier.name);
 
 /** @param {{ code: string }} props */
@@ -235,9 +235,9 @@ export function PrintButtons({ ids, unshipped, location, size }) {
   `;
 }
 
-/** Fails if an order has got another address since it was read. @param {import('../types').Order[]} orders */
+/** Fails if an order has got another address since it was read. @param {import('../../browser/types').Order[]} orders */
 export async function checkAddresses(orders) {
-  const check = async (/** @type {import('../types').Order} */ { order_no: no, short_no, address }) => {
+  const check = async (/** @type {import('../../browser/types').Order} */ { order_no: no, short_no, address }) => {
     const [now] = (await get('/shipments/pending', { order_no: no })).body.data;
     if (now && JSON.stringify(now.order.address) !== JSON.stringify(address))
       throw new Error(

@@ -1,10 +1,10 @@
 // The warnings above every page: in a copy, after a restore, during maintenance, and while disk space is short.
 
-import { time } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { href, route } from '../lib/router.js';
+import { time } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { href, route } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html } from '../lib/ui.js';
+import { html } from '../../browser/lib/ui.js';
 import { Banner } from './state.js';
 
 /**

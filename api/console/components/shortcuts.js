@@ -1,9 +1,9 @@
 // The dialog that lists the keyboard shortcuts.
 
-import { t } from '../lib/i18n.js';
+import { t } from '../../browser/lib/i18n.js';
 import { places } from '../lib/places.js';
-import { html } from '../lib/ui.js';
-import { Dialog } from './dialog.js';
+import { html } from '../../browser/lib/ui.js';
+import { Dialog } from '../../browser/components/dialog.js';
 
 /** @param {{ onClose: () => void }} props */
 export default ({ onClose }) => html`

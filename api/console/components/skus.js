@@ -1,17 +1,17 @@
 // Choosing and showing SKUs. Rules and carts contain only their ids.
 
-import { money } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
+import { money } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
 import { useSkus } from '../lib/skus.js';
-import { html, useState } from '../lib/ui.js';
-import { Thumb, Tool } from './basic.js';
-import { Stepper } from './fields.js';
+import { html, useState } from '../../browser/lib/ui.js';
+import { Thumb, Tool } from '../../browser/components/basic.js';
+import { Stepper } from '../../browser/components/fields.js';
 import { Finder } from './finder.js';
 import { Count, Minor } from './inputs.js';
 
 export { useSkus };
 
-/** @typedef {import('../types').StockLevel} StockLevel */
+/** @typedef {import('../../browser/types').StockLevel} StockLevel */
 /** @typedef {{ sku_id: string, quantity: number, fields?: Record<string, unknown> }} Units */
 
 /** Returns a text that is equal for lines with the same SKU and values. @param {{ sku_id: string, fields?: object }} line */
@@ -58,7 +58,7 @@ export const SkuLabel = ({ of, note, fault }) => html`
 /**
  * SKUs with their quantities: a cart, gifts, or the contents of a bundle.
  * @param {{ value: Units[], onInput: (next: Units[]) => void, shortages?: { sku_id: string, available: number }[],
- *   priced?: import('../types').QuoteLine[], beside?: (sku: StockLevel) => any, [more: string]: any }} props `beside` renders a further field of a row.
+ *   priced?: import('../../browser/types').QuoteLine[], beside?: (sku: StockLevel) => any, [more: string]: any }} props `beside` renders a further field of a row.
  * `below` renders the own fields of the row at a position. A SKU with values gets another row when it is picked again.
  * With `hidesOwnPrices`, only the rows of `priced` have a price.
  */

@@ -1,12 +1,12 @@
 // Empty, error and loading states, and notices about the connection and the age of the data.
 
 import { heard, refresh } from '../lib/api.js';
-import { t } from '../lib/i18n.js';
-import { href } from '../lib/router.js';
+import { t } from '../../browser/lib/i18n.js';
+import { href } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
 import { isTechnical } from '../lib/technical.js';
-import { html } from '../lib/ui.js';
-import { Icon } from './basic.js';
+import { html } from '../../browser/lib/ui.js';
+import { Icon } from '../../browser/components/basic.js';
 
 /** Explains why there is no content and what to do next. @param {{ icon?: string, title: string, children?: any, action?: any }} props */
 export const Empty = ({ icon = 'inbox', title, children, action }) => html`

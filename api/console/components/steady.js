@@ -1,8 +1,8 @@
 // Keeps the rows of a list in their places while the person works with them and others change the shop.
 
-import { t } from '../lib/i18n.js';
-import { html, useRef, useState } from '../lib/ui.js';
-import { Icon } from './basic.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, useRef, useState } from '../../browser/lib/ui.js';
+import { Icon } from '../../browser/components/basic.js';
 
 /**
  * Returns the rows to show, the response whose cursor follows them, and a button for those that wait. Held rows still get their new values.

@@ -3,13 +3,13 @@
 // keyboard, and their text can be copied.
 
 import { useResource } from '../lib/api.js';
-import { home, major, minor, money, number, withLocalPoint } from '../lib/format.js';
-import { colon, t } from '../lib/i18n.js';
+import { home, major, minor, money, number, withLocalPoint } from '../../browser/lib/format.js';
+import { colon, t } from '../../browser/lib/i18n.js';
 import { useKeys } from '../lib/keys.js';
-import { href, restoredScroll, route, setQuery } from '../lib/router.js';
-import { html, useEffect, useLayoutEffect, useRef, useState } from '../lib/ui.js';
-import { Icon } from './basic.js';
-import { Check } from './fields.js';
+import { href, restoredScroll, route, setQuery } from '../../browser/lib/router.js';
+import { html, useEffect, useLayoutEffect, useRef, useState } from '../../browser/lib/ui.js';
+import { Icon } from '../../browser/components/basic.js';
+import { Check } from '../../browser/components/fields.js';
 import { Item, Menu } from './overlay.js';
 import { AsOfNote, TabRow } from './page.js';
 import { Empty, Fault, Ghost } from './state.js';

@@ -1,6 +1,6 @@
 // The services that track parcels.
 
-import { t } from '../lib/i18n.js';
+import { t } from '../../browser/lib/i18n.js';
 
 /** @returns {Record<string, { name: string, help: string }>} */
 export const trackingServices = () => ({

@@ -1,10 +1,10 @@
 // The languages of the storefront, and the state of a product's or a category's translations.
 
 import { useResource } from '../lib/api.js';
-import { shopLanguages, t } from '../lib/i18n.js';
-import { href } from '../lib/router.js';
-import { html } from '../lib/ui.js';
-import { statusBadge } from './basic.js';
+import { shopLanguages, t } from '../../browser/lib/i18n.js';
+import { href } from '../../browser/lib/router.js';
+import { html } from '../../browser/lib/ui.js';
+import { statusBadge } from '../../browser/components/basic.js';
 import { Card } from './page.js';
 import { Ghost } from './state.js';
 

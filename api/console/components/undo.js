@@ -1,20 +1,20 @@
 // Takes back an import or a bulk change: the button with its preview, and the result.
 
 import { calculate, get, send, useRefreshEvery, useResource } from '../lib/api.js';
-import { clock, number } from '../lib/format.js';
-import { comma, t } from '../lib/i18n.js';
-import { href } from '../lib/router.js';
-import { html, useEffect, useState } from '../lib/ui.js';
+import { clock, number } from '../../browser/lib/format.js';
+import { comma, t } from '../../browser/lib/i18n.js';
+import { href } from '../../browser/lib/router.js';
+import { html, useEffect, useState } from '../../browser/lib/ui.js';
 import { Button } from './actions.js';
-import { Icon } from './basic.js';
+import { Icon } from '../../browser/components/basic.js';
 import { useWrite } from './edit.js';
 import { ActionDialog } from './overlay.js';
 import { Meter } from './page.js';
 import { Banner, Loading, Reason } from './state.js';
 
-/** @typedef {import('../types').JobUndo} JobUndo */
-/** @typedef {import('../types').UndoConflict} Conflict */
-/** @typedef {import('../types').UndoPreview} Preview */
+/** @typedef {import('../../browser/types').JobUndo} JobUndo */
+/** @typedef {import('../../browser/types').UndoConflict} Conflict */
+/** @typedef {import('../../browser/types').UndoPreview} Preview */
 
 /** Time for which a job can be undone, in ms. */
 const UNDO_MS = 30 * 86_400_000;

@@ -1,11 +1,11 @@
 // Tells a person who changes a price how many orders can still be paid at the old one.
 
 import { useResource } from '../lib/api.js';
-import { t } from '../lib/i18n.js';
-import { IN_PRESALE, UNPAID } from '../lib/orders.js';
-import { href } from '../lib/router.js';
+import { t } from '../../browser/lib/i18n.js';
+import { IN_PRESALE, UNPAID } from '../../browser/lib/orders.js';
+import { href } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html } from '../lib/ui.js';
+import { html } from '../../browser/lib/ui.js';
 import { Banner } from './state.js';
 
 /** @param {{ sku: string, name: string }} props */

@@ -2,15 +2,15 @@
 // unknown, for example after a timeout, the same request is sent again with the same key, so an
 // unreliable network cannot ship, charge or refund twice.
 
-import { uuid } from './browser.js';
-import { setClock } from './format.js';
-import { lang, loadArea } from './i18n.js';
+import { uuid } from '../../browser/lib/browser.js';
+import { setClock } from '../../browser/lib/format.js';
+import { lang, loadArea } from '../../browser/lib/i18n.js';
 import { authorize, renew, session } from './session.js';
-import { signal, useEffect, useRef, useState } from './ui.js';
+import { signal, useEffect, useRef, useState } from '../../browser/lib/ui.js';
 
 /**
  * The body of an error response. Responses of a proxy have none of the fields.
- * @typedef {Omit<Partial<import('../types').Problem>, 'code'> & { code?: string }} ProblemBody
+ * @typedef {Omit<Partial<import('../../browser/types').Problem>, 'code'> & { code?: string }} ProblemBody
  */
 /** @typedef {{ method: string, path: string, query: Record<string, any>, body?: any, headers: Record<string, string> }} Request */
 /** @typedef {{ headers: Headers, body: any }} Reply */
@@ -23,7 +23,7 @@ const RETRIES_MAX = 6;
 export const heard = signal({ index: 0, node: '', leader: '', staleMs: 0, offline: false });
 
 /** The warnings about the latest write that had any. */
-export const warned = signal(/** @type {import('../types').Warning[]} */ ([]));
+export const warned = signal(/** @type {import('../../browser/types').Warning[]} */ ([]));
 
 /** The wording of errors, which a first visit does not need. @type {typeof import('./faults.js') | undefined} */
 let faults;

@@ -1,6 +1,6 @@
 // The currencies that countries use (Unicode CLDR 49).
 
-import { lang } from './i18n.js';
+import { lang } from '../../browser/lib/i18n.js';
 
 /** @type {Record<string, string>} */
 export const CURRENCY_OF = Object.fromEntries(

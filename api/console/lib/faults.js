@@ -2,8 +2,8 @@
 // describes errors of fields for developers. `texts/en/errors.json` has a sentence for merchants under the
 // key of each, and the other languages translate that sentence.
 
-import { home, money, number, period } from './format.js';
-import { t, textIn } from './i18n.js';
+import { home, money, number, period } from '../../browser/lib/format.js';
+import { t, textIn } from '../../browser/lib/i18n.js';
 
 /** @typedef {{ pointer?: string, message: string, key?: string | null, values?: Record<string, string> }} FieldError */
 

@@ -1,8 +1,8 @@
 // Hides the settings that belong to other countries than the shop's, unless it uses them.
 
-import { home } from './format.js';
+import { home } from '../../browser/lib/format.js';
 import { session } from './session.js';
-import { signal } from './ui.js';
+import { signal } from '../../browser/lib/ui.js';
 
 const KEY = 'agora.foreign';
 /** The codes of payment methods, carriers, message services and protections. */

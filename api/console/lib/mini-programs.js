@@ -1,10 +1,10 @@
 // The shop's mini programs, which are among its ways to sign in.
 
-import { t } from './i18n.js';
+import { t } from '../../browser/lib/i18n.js';
 
 /** @typedef {{ id: string, platform: string, name: string }} MiniProgram `platform` is also the code of its payment provider. */
 
-/** @param {import('../types').SignInMethods} [ways] @returns {MiniProgram[]} */
+/** @param {import('../../browser/types').SignInMethods} [ways] @returns {MiniProgram[]} */
 export function miniPrograms(ways) {
   const ofWechat = (ways?.wechat_apps ?? []).filter(app => app.kind === 'MINI_PROGRAM');
   return [

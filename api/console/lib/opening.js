@@ -3,7 +3,7 @@
 import { useResource } from './api.js';
 import { may } from './session.js';
 
-/** @returns {import('../types').OpeningSettings | undefined} */
+/** @returns {import('../../browser/types').OpeningSettings | undefined} */
 export const useOpening = () => useResource(may('settings:read') && '/config/opening').data;
 
 /** Returns the address of the storefront, with the token of a preview unless the shop is known to be open. */

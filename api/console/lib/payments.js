@@ -1,6 +1,6 @@
 // Events and statuses of payments, refunds and reconciliations.
 
-import { t } from './i18n.js';
+import { t } from '../../browser/lib/i18n.js';
 
 /** @param {string} kind @param {string} names */
 const events = (kind, names) => names.split(' ').map(name => `payment.${kind}.${name}`);
@@ -23,7 +23,7 @@ export const isManual = (/** @type {string | null | undefined} */ method) =>
 /** Includes the methods of apps. @param {string} method */
 export const isOnline = method => ONLINE.includes(method) || method.startsWith('app_');
 
-/** @typedef {import('../components/basic.js').Statuses} Statuses */
+/** @typedef {import('../../browser/components/basic.js').Statuses} Statuses */
 
 /** @returns {Statuses} */
 export const paymentStatuses = () => ({

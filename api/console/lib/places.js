@@ -1,8 +1,8 @@
 // The menu: which places the console has, and who may open them.
 
-import { href, route } from './router.js';
+import { href, route } from '../../browser/lib/router.js';
 import { may, session } from './session.js';
-import { signal } from './ui.js';
+import { signal } from '../../browser/lib/ui.js';
 
 /**
  * `needs` is the permission without which a place is hidden; `count` names a field of GET /reports/tasks, which is shown

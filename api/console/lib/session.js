@@ -1,13 +1,13 @@
 // Who is signed in. The access token is kept in memory only. The refresh token is in a cookie that
 // scripts cannot read; with it, a reload continues the session.
 
-import { alone } from './browser.js';
-import { lang } from './i18n.js';
-import { signal } from './ui.js';
+import { alone } from '../../browser/lib/browser.js';
+import { lang } from '../../browser/lib/i18n.js';
+import { signal } from '../../browser/lib/ui.js';
 
 /**
  * @typedef {{ id: string, email: string, name: string, role: string, account_id?: string | null }} Person
- * @typedef {{ staff: Person, permissions: string[], report_scope?: import('../types').ReportScope, shop?: { name: string, currency: string, time_zone: string, country?: string } }} Session
+ * @typedef {{ staff: Person, permissions: string[], report_scope?: import('../../browser/types').ReportScope, shop?: { name: string, currency: string, time_zone: string, country?: string } }} Session
  */
 
 /** `undefined` before the first answer of the server, `null` if nobody is signed in. */

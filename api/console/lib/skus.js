@@ -2,7 +2,7 @@
 
 import { useResource } from './api.js';
 
-/** @typedef {import('../types').StockLevel} StockLevel */
+/** @typedef {import('../../browser/types').StockLevel} StockLevel */
 
 /** Maximum number of ids in one filter of the API. */
 const IDS_MAX = 200;

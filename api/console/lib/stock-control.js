@@ -1,6 +1,6 @@
 // The words of stock alerts and stock checks.
 
-import { t } from './i18n.js';
+import { t } from '../../browser/lib/i18n.js';
 
 /** @returns {import('./payments.js').Statuses} */
 export const alertTypes = () => ({

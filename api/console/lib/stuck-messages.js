@@ -1,10 +1,10 @@
 // The messages that should have been sent by now.
 
 import { useResource } from './api.js';
-import { now } from './format.js';
+import { now } from '../../browser/lib/format.js';
 import { may } from './session.js';
 
-/** @typedef {import('../types').Notification} Message */
+/** @typedef {import('../../browser/types').Notification} Message */
 
 /** Time after which a message counts without a failure. None is recorded without a channel, or in a known outage. */
 const LATE_MS = 60_000;

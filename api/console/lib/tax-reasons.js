@@ -1,8 +1,8 @@
 // Why a sale has its tax, and why that cannot be corrected.
 
-import { number } from './format.js';
-import { t } from './i18n.js';
-import { placeName } from './regions.js';
+import { number } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { placeName } from '../../browser/lib/regions.js';
 
 /** @returns {Record<string, string>} */
 export const taxReasons = () => ({

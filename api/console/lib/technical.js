@@ -1,9 +1,9 @@
 // Log entries, nodes and requests: details that operators and developers want to see, and merchants do not.
 
 import { placeOf } from './places.js';
-import { route } from './router.js';
+import { route } from '../../browser/lib/router.js';
 import { session } from './session.js';
-import { signal } from './ui.js';
+import { signal } from '../../browser/lib/ui.js';
 
 const KEY = 'agora.technical';
 const choice = signal(localStorage.getItem(KEY));

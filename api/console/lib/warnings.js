@@ -1,8 +1,8 @@
 // Says in the person's language what the API warns of after a write.
 
-import { t } from './i18n.js';
+import { t } from '../../browser/lib/i18n.js';
 
-/** @param {import('../types').Warning} warning @returns {string} */
+/** @param {import('../../browser/types').Warning} warning @returns {string} */
 export const warningText = ({ code, value, message }) =>
   /** @type {Record<string, string>} */ ({
     UNKNOWN_LEVEL: t('There is no customer level “{value}”. Correct it, or add the level in the settings.', { value }),

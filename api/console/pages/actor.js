@@ -1,12 +1,12 @@
 // One SKU, order or account as an actor: its state, what waits for it, and its last decisions.
 
 import { useRefreshEvery, useResource } from '../lib/api.js';
-import { money, number, time } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { href } from '../lib/router.js';
-import { html } from '../lib/ui.js';
+import { money, number, time } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { href } from '../../browser/lib/router.js';
+import { html } from '../../browser/lib/ui.js';
 import { actorName } from '../components/actor.js';
-import { Badge, Time } from '../components/basic.js';
+import { Badge, Time } from '../../browser/components/basic.js';
 import { Card, Page, Pairs, UnloadedPage } from '../components/page.js';
 import { Fault } from '../components/state.js';
 import { decision, kinds, POLL_MS, waitText } from './actors/words.js';
@@ -15,7 +15,7 @@ const PAGES = { sku: 'stock', order: 'orders', account: 'customers' };
 /** @type {Intl.DateTimeFormatOptions} */
 const TO_THE_SECOND = { dateStyle: 'medium', timeStyle: 'medium' };
 
-/** @param {string} title @param {import('../types').ActorCommand[]} commands */
+/** @param {string} title @param {import('../../browser/types').ActorCommand[]} commands */
 const commandCard = (title, commands) => html`
   <${Card} title=${title}>
     <div class="stack">
@@ -37,7 +37,7 @@ const commandCard = (title, commands) => html`
 /** @param {{ id: string }} props */
 export default function ActorPage({ id }) {
   const path = `/cluster/actors/${id}`;
-  /** @type {{ data?: import('../types').ActorActivity, error?: unknown }} */
+  /** @type {{ data?: import('../../browser/types').ActorActivity, error?: unknown }} */
   const { data, error } = useResource(path);
   useRefreshEvery(POLL_MS);
   const back = ['/actors', t('Actors')];

@@ -1,10 +1,10 @@
 // The busiest SKUs, orders and accounts, and the totals of each kind of entity.
 
 import { useRefreshEvery, useResource } from '../lib/api.js';
-import { number } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { go, href } from '../lib/router.js';
-import { html } from '../lib/ui.js';
+import { number } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { go, href } from '../../browser/lib/router.js';
+import { html } from '../../browser/lib/ui.js';
 import { Card, Page } from '../components/page.js';
 import { Empty } from '../components/state.js';
 import { DataTable } from '../components/table.js';
@@ -22,7 +22,7 @@ function inspect(event) {
 }
 
 export default function Actors() {
-  /** @type {{ data?: import('../types').BusyActors }} */
+  /** @type {{ data?: import('../../browser/types').BusyActors }} */
   const { data } = useResource(PATH, { limit: LIMIT });
   useRefreshEvery(POLL_MS);
   /** @param {string} id @param {string} label @returns {import('../components/table.js').Column} */

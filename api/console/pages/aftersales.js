@@ -1,14 +1,14 @@
 // The queue of after-sales cases, the oldest first. After a decision, the next case opens by itself.
 
 import { useResource } from '../lib/api.js';
-import { now } from '../lib/format.js';
-import { kindOf } from '../lib/fulfilment.js';
-import { t } from '../lib/i18n.js';
+import { now } from '../../browser/lib/format.js';
+import { kindOf } from '../../browser/lib/fulfilment.js';
+import { t } from '../../browser/lib/i18n.js';
 import { useKeys } from '../lib/keys.js';
-import { href, route, setQuery } from '../lib/router.js';
+import { href, route, setQuery } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html, useEffect, useRef } from '../lib/ui.js';
-import { Icon, Money, Thumb, Time } from '../components/basic.js';
+import { html, useEffect, useRef } from '../../browser/lib/ui.js';
+import { Icon, Money, Thumb, Time } from '../../browser/components/basic.js';
 import { useSetting } from '../components/choices.js';
 import { Page, TabRow } from '../components/page.js';
 import { Banner, Empty, Fault, Loading } from '../components/state.js';
@@ -16,7 +16,7 @@ import { CaseView } from './aftersales/case.js';
 import { decide, dismissFailure, failures, isDecided, useSendOnLeaving } from './aftersales/decisions.js';
 import { caseBadge } from './aftersales/words.js';
 
-/** @typedef {import('../lib/fulfilment.js').Case} Case */
+/** @typedef {import('../../browser/lib/fulfilment.js').Case} Case */
 
 /** Time before its deadline from which a request is marked as urgent. */
 const URGENT_MS = 6 * 3_600_000;
@@ -189,7 +189,7 @@ function Entry({ of: one, isShown }) {
 
 function AddressNotice() {
   const { data: settings } = useResource(may('settings:read') && '/config/aftersales');
-  /** @type {import('../types').SetupStep[]} */
+  /** @type {import('../../browser/types').SetupStep[]} */
   const steps = useResource(settings?.return_address === '' && '/setup/checklist').data?.steps ?? [];
   return (
     steps.some(one => one.code === 'RETURN_ADDRESS' && !one.is_done) && html`

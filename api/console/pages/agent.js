@@ -1,16 +1,16 @@
 // One agent: team, buyers, money and stock, beside the invitation.
 
 import { useResource } from '../lib/api.js';
-import { headcount, money, time } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { href } from '../lib/router.js';
+import { headcount, money, time } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { href } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html } from '../lib/ui.js';
+import { html } from '../../browser/lib/ui.js';
 import { AgentLink, agentStatuses, debtBadge, isApproved } from '../components/agents.js';
-import { Copy, statusBadge, Time } from '../components/basic.js';
+import { Copy, statusBadge, Time } from '../../browser/components/basic.js';
 import { Card, Page, Pairs, Tabs, UnloadedPage } from '../components/page.js';
 import { Principal } from '../components/payments.js';
-import { QrCode } from '../components/qr-code.js';
+import { QrCode } from '../../browser/components/qr-code.js';
 import { Empty } from '../components/state.js';
 import { DataTable } from '../components/table.js';
 import { CommissionList } from './agents/commission-list.js';
@@ -20,7 +20,7 @@ import { AgentActions, RotateCode } from './agents/steps.js';
 import { Deliveries, Movements, Restocks, Stock } from './agents/stock.js';
 import { Tree } from './agents/tree.js';
 
-/** @typedef {import('../types').Agent} Agent */
+/** @typedef {import('../../browser/types').Agent} Agent */
 /** @typedef {{ agent: Agent }} Props */
 
 /** The tabs by the end of their address. Each has at most one list, whose cursor is in the URL. @returns {Record<string, [string, (props: Props) => any]>} */
@@ -142,7 +142,7 @@ const Commissions = ({ agent }) => html`<${CommissionList} agentId=${agent.id} /
 /** @param {Props} props */
 const Balance = ({ agent }) => html`<${AgentMoney} agentId=${agent.id} />`;
 
-/** @typedef {import('../types').AgentBuyer} Buyer */
+/** @typedef {import('../../browser/types').AgentBuyer} Buyer */
 
 /** @param {Props} props */
 const Buyers = ({ agent }) => html`

@@ -1,21 +1,21 @@
 // The list of agents and applications.
 
 import { useResource } from '../lib/api.js';
-import { headcount } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { href, route } from '../lib/router.js';
+import { headcount } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { href, route } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html, useState } from '../lib/ui.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { Button } from '../components/actions.js';
 import { agentStatuses, debtBadge, isApproved, useTiers } from '../components/agents.js';
-import { Money, statusBadge, Time } from '../components/basic.js';
+import { Money, statusBadge, Time } from '../../browser/components/basic.js';
 import { Banner, Empty } from '../components/state.js';
 import { DataTable } from '../components/table.js';
 import { AgentsPage } from './agents/frame.js';
 import { AgentActions, NewAgent } from './agents/steps.js';
 import { Sizes } from './agents/tree.js';
 
-/** @typedef {import('../types').Agent} Agent */
+/** @typedef {import('../../browser/types').Agent} Agent */
 
 export default function Agents() {
   const [adding, setAdding] = useState(false);

@@ -1,21 +1,21 @@
 // The alerts about the shop's operation, and the runbook of each rule.
 
 import { send, useList, useRefreshEvery, useResource } from '../lib/api.js';
-import { time } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { href } from '../lib/router.js';
-import { html } from '../lib/ui.js';
+import { time } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { href } from '../../browser/lib/router.js';
+import { html } from '../../browser/lib/ui.js';
 import { ActionButtons } from '../components/actions.js';
-import { Badge, Time } from '../components/basic.js';
-import { Period, Text } from '../components/fields.js';
+import { Badge, Time } from '../../browser/components/basic.js';
+import { Period, Text } from '../../browser/components/fields.js';
 import { Card, Page, UnloadedCard } from '../components/page.js';
 import { Banner } from '../components/state.js';
 import { managing, Receivers, ROUTING } from './alerts/receivers.js';
 import { confirmed, useKept } from './webhooks/receiver.js';
 
 /**
- * @typedef {import('../types').ActiveAlert} ActiveAlert
- * @typedef {import('../types').AlertRule} AlertRule
+ * @typedef {import('../../browser/types').ActiveAlert} ActiveAlert
+ * @typedef {import('../../browser/types').AlertRule} AlertRule
  */
 
 const PATH = '/cluster/alerts';
@@ -97,7 +97,7 @@ const Runbook = ({ rule, alert }) => html`
   <//>
 `;
 
-/** @param {import('../types').AlertSilence} silence @param {(rule: string) => string} titleOf */
+/** @param {import('../../browser/types').AlertSilence} silence @param {(rule: string) => string} titleOf */
 function silenceRow({ id, version, rules, label, reason, ends_at: end }, titleOf) {
   const remove = () => send('DELETE', `${SILENCES}/${id}`, undefined, { version });
   const action = confirmed(t('End silence'), t('Active alerts are sent again.'), remove);
@@ -141,11 +141,11 @@ export default function Alerts({ rule: name }) {
   const { kept, error } = useKept(PATH);
   // Without a majority these two cannot be read, and the page does without them.
   const { kept: routing } = useKept(ROUTING);
-  /** @type {import('../types').AlertSilence[] | undefined} */
+  /** @type {import('../../browser/types').AlertSilence[] | undefined} */
   const silences = useList(SILENCES).data?.data;
   /** @type {AlertRule[]} */
   const rules = useResource('/cluster/alert-rules').data?.data ?? [];
-  /** @type {import('../types').AlertOverview | undefined} */
+  /** @type {import('../../browser/types').AlertOverview | undefined} */
   const overview = kept;
   useRefreshEvery(POLL_MS);
   const find = (/** @type {string | undefined} */ wanted) => rules.find(one => one.rule === wanted);

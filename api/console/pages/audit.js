@@ -1,15 +1,15 @@
 // The audit trail: who changed what, when and from which address, with the values before and after.
 
 import { useResource } from '../lib/api.js';
-import { money, number, time } from '../lib/format.js';
-import { colon, t } from '../lib/i18n.js';
-import { href, route } from '../lib/router.js';
+import { money, number, time } from '../../browser/lib/format.js';
+import { colon, t } from '../../browser/lib/i18n.js';
+import { href, route } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html, useState } from '../lib/ui.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { actorKind, actorName } from '../components/actor.js';
 import { useAgent } from '../components/agents.js';
-import { Icon, OrderNo, Time } from '../components/basic.js';
-import { Dialog } from '../components/dialog.js';
+import { Icon, OrderNo, Time } from '../../browser/components/basic.js';
+import { Dialog } from '../../browser/components/dialog.js';
 import { logEntry } from '../components/log-entry.js';
 import { useLocations } from '../components/locations.js';
 import { Page, Pairs } from '../components/page.js';
@@ -20,8 +20,8 @@ import { agentOf, iconOf, names, pageOf } from './changes/events.js';
 import { offerText } from './promotion/types.js';
 import { routeOf } from './stock/transfers.js';
 
-/** @typedef {import('../types').AuditRecord} AuditRecord */
-/** @typedef {import('../types').AuditChange} Change */
+/** @typedef {import('../../browser/types').AuditRecord} AuditRecord */
+/** @typedef {import('../../browser/types').AuditChange} Change */
 
 /** Number of values that a row of the list shows. */
 const VALUES_SHOWN = 2;
@@ -44,7 +44,7 @@ const topics = () => ({
   exports: t('Exports'),
 });
 
-/** @returns {Record<import('../types').AuditAmount['kind'], string>} */
+/** @returns {Record<import('../../browser/types').AuditAmount['kind'], string>} */
 const amountNames = () => ({
   UNPAID: t('Shipped but not paid'),
   WAIVED: t('No longer charged'),
@@ -83,7 +83,7 @@ const amountNames = () => ({
 
 /** Returns the money at stake in some changes, as pairs of a label and a value. @param {Change[]} changes */
 function amountsOf(changes) {
-  /** @type {Map<string, import('../types').AuditAmount>} */
+  /** @type {Map<string, import('../../browser/types').AuditAmount>} */
   const sums = new Map();
   for (const { kind, amount } of changes.flatMap(change => change.amounts ?? [])) {
     const key = `${kind} ${amount.currency}`;

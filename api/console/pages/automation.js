@@ -1,11 +1,11 @@
 // One automation: its trigger, its steps, its trial and its runs.
 
 import { calculate, useList } from '../lib/api.js';
-import { t } from '../lib/i18n.js';
-import { route } from '../lib/router.js';
-import { html, useEffect } from '../lib/ui.js';
+import { t } from '../../browser/lib/i18n.js';
+import { route } from '../../browser/lib/router.js';
+import { html, useEffect } from '../../browser/lib/ui.js';
 import { tidy } from '../components/edit.js';
-import { Select, Text } from '../components/fields.js';
+import { Select, Text } from '../../browser/components/fields.js';
 import { Card } from '../components/page.js';
 import { RulePage } from '../components/rule.js';
 import { RecoveredSales, ReminderCard } from './automations/carts.js';
@@ -37,7 +37,7 @@ export default function Automation({ id }) {
 
 /** @param {import('../components/rule.js').RuleForm} form */
 function Form({ rule, values, field, set, locked }) {
-  /** @type {import('../types').ListedAutomation[]} */
+  /** @type {import('../../browser/types').ListedAutomation[]} */
   const all = useList(!!rule.id && '/automations').data?.data ?? [];
   useEffect(() => {
     const template = templates()[route.value.query.template];

@@ -1,11 +1,11 @@
 // The shop's automations, their failures, and templates for new ones.
 
 import { useList } from '../lib/api.js';
-import { t } from '../lib/i18n.js';
-import { href } from '../lib/router.js';
+import { t } from '../../browser/lib/i18n.js';
+import { href } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html } from '../lib/ui.js';
-import { Badge, Icon } from '../components/basic.js';
+import { html } from '../../browser/lib/ui.js';
+import { Badge, Icon } from '../../browser/components/basic.js';
 import { Card, Page, UnloadedCard } from '../components/page.js';
 import { NewRule, RuleBadge } from '../components/rule.js';
 import { Empty } from '../components/state.js';
@@ -13,7 +13,7 @@ import { RunsCard } from './automations/runs.js';
 import { templates } from './automations/templates.js';
 import { actions, obstacleText, stepText, triggers } from './automations/words.js';
 
-/** @param {import('../types').ListedAutomation} one */
+/** @param {import('../../browser/types').ListedAutomation} one */
 const row = one => html`
   <li class="card-part" key=${one.id}>
     <div class="line">

@@ -1,15 +1,15 @@
 // Backups, the archive of the log and the drill. A restore needs stopped nodes, so this page only plans it.
 
 import { get, send, useResource } from '../lib/api.js';
-import { download } from '../lib/browser.js';
-import { ago, fromShopTime, number, time, zone } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
+import { download } from '../../browser/lib/browser.js';
+import { ago, fromShopTime, number, time, zone } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
 import { may } from '../lib/session.js';
-import { html, useState } from '../lib/ui.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { actorKind } from '../components/actor.js';
-import { Copy, Icon, Time } from '../components/basic.js';
+import { Copy, Icon, Time } from '../../browser/components/basic.js';
 import { useWrite } from '../components/edit.js';
-import { Text } from '../components/fields.js';
+import { Text } from '../../browser/components/fields.js';
 import { FormDialog } from '../components/dialog-form.js';
 import { Confirm, Item, Menu } from '../components/overlay.js';
 import { Card, Figure, Page, Pairs, UnloadedCard } from '../components/page.js';
@@ -19,9 +19,9 @@ import RecoveryFile from './backups/recovery.js';
 import { Findings } from './configuration.js';
 import { FeedRetentionCard } from './feed-retention.js';
 
-/** @typedef {import('../types').BackupStatus} Status */
-/** @typedef {import('../types').BackupSchedule} Schedule */
-/** @typedef {import('../types').Backup} Backup */
+/** @typedef {import('../../browser/types').BackupStatus} Status */
+/** @typedef {import('../../browser/types').BackupSchedule} Schedule */
+/** @typedef {import('../../browser/types').Backup} Backup */
 
 /** Number of backups that are shown at first. */
 const SHOWN = 40;
@@ -186,7 +186,7 @@ function ScheduleCard({ schedule }) {
   `;
 }
 
-/** @param {{ all: import('../types').RestorePlan['lost']['revocations'] }} props */
+/** @param {{ all: import('../../browser/types').RestorePlan['lost']['revocations'] }} props */
 function Revocations({ all }) {
   const labels = {
     KEY_DELETED: t('Deleted'),
@@ -224,7 +224,7 @@ const shellWord = text => (/^[\w./-]+$/.test(text) ? text : `'${text.replaceAll(
 
 function Plan() {
   const [wanted, setWanted] = useState('');
-  const [plan, setPlan] = useState(/** @type {import('../types').RestorePlan | null} */ (null));
+  const [plan, setPlan] = useState(/** @type {import('../../browser/types').RestorePlan | null} */ (null));
   const { busy, problem, run } = useWrite(() => {});
   const find = async () => {
     setPlan(null);

@@ -1,14 +1,14 @@
 // The list of the nightly and the requested checks of the books.
 
 import { send } from '../lib/api.js';
-import { number, time } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { go, href } from '../lib/router.js';
+import { number, time } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { go, href } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
 import { checkStatuses } from '../lib/stock-control.js';
-import { html } from '../lib/ui.js';
+import { html } from '../../browser/lib/ui.js';
 import { Button } from '../components/actions.js';
-import { statusBadge } from '../components/basic.js';
+import { statusBadge } from '../../browser/components/basic.js';
 import { useWrite } from '../components/edit.js';
 import { Page } from '../components/page.js';
 import { Empty, Reason } from '../components/state.js';
@@ -51,7 +51,7 @@ export default function BooksChecks() {
         label=${t('Book checks')}
         path=${PATH}
         count=${false}
-        link=${(/** @type {import('../types').BooksCheck} */ check) => href(`/books/${check.id}`)}
+        link=${(/** @type {import('../../browser/types').BooksCheck} */ check) => href(`/books/${check.id}`)}
         columns=${columns()}
         empty=${
           html`<${Empty} icon="shield-check" title=${t('Nothing compared yet')}>

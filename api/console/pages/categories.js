@@ -1,20 +1,20 @@
 // The tree of categories: create, rename, hide, schedule, move, delete.
 
 import { refresh, send, useList } from '../lib/api.js';
-import { fromShopTime } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { href } from '../lib/router.js';
+import { fromShopTime } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { href } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html, useState } from '../lib/ui.js';
-import { Badge, Icon, Time } from '../components/basic.js';
+import { html, useState } from '../../browser/lib/ui.js';
+import { Badge, Icon, Time } from '../../browser/components/basic.js';
 import { useWrite } from '../components/edit.js';
-import { Select, Text } from '../components/fields.js';
+import { Select, Text } from '../../browser/components/fields.js';
 import { ActionDialog, Confirm, Item, Menu } from '../components/overlay.js';
 import { Card, Page } from '../components/page.js';
 import { Empty, Fault, Loading } from '../components/state.js';
-import { toast } from '../components/toast.js';
+import { toast } from '../../browser/components/toast.js';
 
-/** @typedef {import('../types').CategoryInTree} Category */
+/** @typedef {import('../../browser/types').CategoryInTree} Category */
 /** @typedef {{ kind: 'add' | 'edit' | 'move' | 'delete', of?: Category }} Task */
 
 export default function Categories() {

@@ -1,13 +1,13 @@
 // What buyers see of a category: its name, text and picture, their translations, and its products.
 
 import { useResource } from '../lib/api.js';
-import { t } from '../lib/i18n.js';
-import { href } from '../lib/router.js';
+import { t } from '../../browser/lib/i18n.js';
+import { href } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html } from '../lib/ui.js';
-import { Badge, Icon } from '../components/basic.js';
+import { html } from '../../browser/lib/ui.js';
+import { Badge, Icon } from '../../browser/components/basic.js';
 import { useEditor } from '../components/edit.js';
-import { Text } from '../components/fields.js';
+import { Text } from '../../browser/components/fields.js';
 import { MarkdownField } from '../components/markdown.js';
 import { OwnFieldsCard } from '../components/own-fields.js';
 import { Card, Page, UnloadedPage } from '../components/page.js';

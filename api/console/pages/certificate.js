@@ -1,9 +1,9 @@
 // The public certificate that the cluster orders by ACME.
 
 import { useRefreshEvery, useResource } from '../lib/api.js';
-import { time } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { html } from '../lib/ui.js';
+import { time } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html } from '../../browser/lib/ui.js';
 import { ActionButtons } from '../components/actions.js';
 import { Card, Page, Pairs, UnloadedCard } from '../components/page.js';
 import { Banner } from '../components/state.js';
@@ -28,7 +28,7 @@ export default function CertificatePage() {
     next_attempt_at: next,
     renewable_at: renewable,
     last_error: reason,
-  } = /** @type {import('../types').PublicCertificate} */ (data);
+  } = /** @type {import('../../browser/types').PublicCertificate} */ (data);
   const [tone, text] = {
     OFF: [undefined, t('The shop orders no certificate. To turn this on, start it with --domain, or set acme.domains with agora config set.')],
     ORDERING: [undefined, t('A certificate is being ordered.')],

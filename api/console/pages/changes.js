@@ -2,14 +2,14 @@
 // log entry, and each entry contains the hash of those before it.
 
 import { refresh, useResource } from '../lib/api.js';
-import { fromShopTime, money, number, toShopTime } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { href, route, setQuery } from '../lib/router.js';
-import { html, useState } from '../lib/ui.js';
+import { fromShopTime, money, number, toShopTime } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { href, route, setQuery } from '../../browser/lib/router.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { actorName } from '../components/actor.js';
-import { Copy, Icon, OrderNo, Time } from '../components/basic.js';
+import { Copy, Icon, OrderNo, Time } from '../../browser/components/basic.js';
 import { Index } from '../components/log-entry.js';
-import { Select, Text } from '../components/fields.js';
+import { Select, Text } from '../../browser/components/fields.js';
 import { Card, Page, Pairs } from '../components/page.js';
 import { Principal } from '../components/payments.js';
 import { Empty, Fault, Loading } from '../components/state.js';
@@ -17,7 +17,7 @@ import { useSteadyRows } from '../components/steady.js';
 import { SearchField } from '../components/table.js';
 import { groups, iconOf, names, pageOf } from './changes/events.js';
 
-/** @typedef {import('../types').Event} Event */
+/** @typedef {import('../../browser/types').Event} Event */
 
 const EVENTS_SHOWN = 100;
 const MINUTE_MS = 60_000;

@@ -2,21 +2,21 @@
 // applied yet are empty cells.
 
 import { send, useRefreshEvery, useResource } from '../lib/api.js';
-import { number } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
+import { number } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
 import { may } from '../lib/session.js';
-import { html, useRef, useState } from '../lib/ui.js';
-import { Badge, Icon } from '../components/basic.js';
+import { html, useRef, useState } from '../../browser/lib/ui.js';
+import { Badge, Icon } from '../../browser/components/basic.js';
 import { Index } from '../components/log-entry.js';
 import { Chart } from '../components/chart.js';
 import { useWrite } from '../components/edit.js';
-import { Text } from '../components/fields.js';
+import { Text } from '../../browser/components/fields.js';
 import { ActionDialog, Confirm, Item, Menu } from '../components/overlay.js';
 import { Card, Page, Pairs, UnloadedCard } from '../components/page.js';
 import { Banner, Loading, Reason } from '../components/state.js';
 
-/** @typedef {import('../types').Member} Member */
-/** @typedef {import('../types').ClusterStatus} Status */
+/** @typedef {import('../../browser/types').Member} Member */
+/** @typedef {import('../../browser/types').ClusterStatus} Status */
 
 const name = (/** @type {number | null} */ id) => t('Node {n}', { n: id ?? '?' });
 const isFull = (/** @type {Member} */ { disk }) => disk?.state === 'full' || disk?.state === 'exhausted';

@@ -1,21 +1,21 @@
 // One commission: what it is for, when it is released, and its review.
 
 import { useResource } from '../lib/api.js';
-import { money, time } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { lineOf } from '../lib/orders.js';
-import { href } from '../lib/router.js';
+import { money, time } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { lineOf } from '../../browser/lib/orders.js';
+import { href } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html } from '../lib/ui.js';
+import { html } from '../../browser/lib/ui.js';
 import { ActionButtons } from '../components/actions.js';
-import { Text } from '../components/fields.js';
+import { Text } from '../../browser/components/fields.js';
 import { ItemLine } from '../components/item-line.js';
 import { Card, Page, Pairs, UnloadedPage } from '../components/page.js';
 import { Principal, RecordCard } from '../components/payments.js';
 import { Banner } from '../components/state.js';
 import { agentLink, commissionBadge, levelAndRate } from './agents/money-words.js';
 
-/** @typedef {import('../types').Commission} Commission */
+/** @typedef {import('../../browser/types').Commission} Commission */
 
 /** @param {Commission} commission */
 const suspicions = ({ flags = [] }) =>

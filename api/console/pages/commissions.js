@@ -1,11 +1,11 @@
 // The commissions of all agents, and those that wait for a review.
 
 import { useResource } from '../lib/api.js';
-import { money } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { href, route } from '../lib/router.js';
-import { html } from '../lib/ui.js';
-import { Time } from '../components/basic.js';
+import { money } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { href, route } from '../../browser/lib/router.js';
+import { html } from '../../browser/lib/ui.js';
+import { Time } from '../../browser/components/basic.js';
 import { Page } from '../components/page.js';
 import { orderLink } from '../components/payments.js';
 import { Empty } from '../components/state.js';

@@ -1,17 +1,17 @@
 // Every component in every state, with its code.
 
 import { Problem } from '../lib/api.js';
-import { t } from '../lib/i18n.js';
-import { html, useState } from '../lib/ui.js';
-import { Badge, Copy, Icon, Money, OrderNo, Thumb, Time } from '../components/basic.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, useState } from '../../browser/lib/ui.js';
+import { Badge, Copy, Icon, Money, OrderNo, Thumb, Time } from '../../browser/components/basic.js';
 import { Index } from '../components/log-entry.js';
 import { Bars, Chart, Spark } from '../components/chart.js';
-import { Amount, Check, Segments, Select, Stepper, Text } from '../components/fields.js';
+import { Amount, Check, Segments, Select, Stepper, Text } from '../../browser/components/fields.js';
 import { ActionDialog, Confirm, Item, Menu } from '../components/overlay.js';
 import { Card, Figure, Meter, Page, Pairs, Steps } from '../components/page.js';
 import { Empty, Fault, Loading } from '../components/state.js';
-import { Timeline } from '../components/timeline.js';
-import { toast } from '../components/toast.js';
+import { Timeline } from '../../browser/components/timeline.js';
+import { toast } from '../../browser/components/toast.js';
 
 const NUMBER = '01maebfvqr0000000100000417';
 const cny = (/** @type {number} */ amount) => ({ amount, currency: 'CNY' });

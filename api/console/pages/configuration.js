@@ -1,10 +1,10 @@
 // The configuration of the node that answers: its checks for production, its values, and its reload.
 
 import { send, useRefreshEvery, useResource } from '../lib/api.js';
-import { t } from '../lib/i18n.js';
-import { route } from '../lib/router.js';
+import { t } from '../../browser/lib/i18n.js';
+import { route } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html, useState } from '../lib/ui.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { useWrite } from '../components/edit.js';
 import { Card, Page, UnloadedCard } from '../components/page.js';
 import { Banner, Empty, Reason } from '../components/state.js';
@@ -48,7 +48,7 @@ const checkTitle = check =>
     backup_disk: t('The backups are on the same disk as the data.'),
   })[check] ?? t('A check could not be made.');
 
-/** @param {{ findings: import('../types').ConfigFinding[] }} props */
+/** @param {{ findings: import('../../browser/types').ConfigFinding[] }} props */
 export const Findings = ({ findings }) =>
   [...new Set(findings.map(one => one.check))].map(check => {
     const own = findings.filter(one => one.check === check);
@@ -63,7 +63,7 @@ export const Findings = ({ findings }) =>
     return html`<${Banner} tone=${tone} text=${checkTitle(check)} detail=${detail} />`;
   });
 
-/** @param {import('../types').ConfigValue} one */
+/** @param {import('../../browser/types').ConfigValue} one */
 function valueRow({ key, value, source, reloadable, overrides_shared: overrides }) {
   const from = {
     default: t('Default'),
@@ -92,7 +92,7 @@ function valueRow({ key, value, source, reloadable, overrides_shared: overrides 
   `;
 }
 
-/** @param {{ node: import('../types').NodeConfiguration }} props */
+/** @param {{ node: import('../../browser/types').NodeConfiguration }} props */
 function NodeValues({ node: { values, findings, needs_restart: waiting, reload_problems: problems } }) {
   const wanted = (route.value.query.q ?? '').trim().toLowerCase();
   const shown = values.filter(({ key }) => key.includes(wanted));
@@ -133,7 +133,7 @@ function NodeValues({ node: { values, findings, needs_restart: waiting, reload_p
 export default function Configuration() {
   const { data, error } = useResource(PATH);
   const { busy, problem, run } = useWrite(() => {});
-  const [done, setDone] = useState(/** @type {import('../types').ConfigReload | null} */ (null));
+  const [done, setDone] = useState(/** @type {import('../../browser/types').ConfigReload | null} */ (null));
   useRefreshEvery(POLL_MS);
   const reload = async () => {
     setDone(null);

@@ -1,19 +1,19 @@
 // One batch of coupons: its terms, and the coupons that have been issued or printed.
 
 import { get, send, useList, useResource } from '../lib/api.js';
-import { download } from '../lib/browser.js';
+import { download } from '../../browser/lib/browser.js';
 import { showsChina } from '../lib/foreign.js';
-import { number } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
+import { number } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
 import { isInUse } from '../lib/places.js';
-import { href, route } from '../lib/router.js';
+import { href, route } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html, useState } from '../lib/ui.js';
-import { Copy, Icon, OrderNo } from '../components/basic.js';
+import { html, useState } from '../../browser/lib/ui.js';
+import { Copy, Icon, OrderNo } from '../../browser/components/basic.js';
 import { CouponBadge, couponStates, isMasked, Issue, Revoke } from '../components/coupons.js';
 import { FormDialog } from '../components/dialog-form.js';
 import { useWrite } from '../components/edit.js';
-import { Check, Period } from '../components/fields.js';
+import { Check, Period } from '../../browser/components/fields.js';
 import { AddButton, Code, Count, Moment, Optional } from '../components/inputs.js';
 import { Card, Figure } from '../components/page.js';
 import { gauge, RulePage, ScheduleFields, scheduleText } from '../components/rule.js';
@@ -22,7 +22,7 @@ import { DataTable } from '../components/table.js';
 import { offerText } from './promotion/types.js';
 
 /** @typedef {import('../components/rule.js').RuleForm} RuleForm */
-/** @typedef {import('../types').CouponBatch} Batch */
+/** @typedef {import('../../browser/types').CouponBatch} Batch */
 
 /** @param {{ id: string }} props */
 export default function CouponBatch({ id }) {
@@ -77,7 +77,7 @@ function Form(form) {
 
 /** @param {RuleForm} form */
 function Terms({ rule, values, field }) {
-  /** @type {import('../types').Promotion[]} */
+  /** @type {import('../../browser/types').Promotion[]} */
   const all = useList(!rule.id && '/promotions', { status_in: 'ACTIVE' }).data?.data ?? [];
   const { data } = useResource(values.promotion_id && `/promotions/${encodeURIComponent(values.promotion_id)}`);
   const chosen = values.promotion_id && data;

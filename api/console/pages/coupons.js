@@ -1,10 +1,10 @@
 // The batches of coupons. A coupon has no amounts of its own: it activates the promotion of its batch.
 
 import { useResource } from '../lib/api.js';
-import { t } from '../lib/i18n.js';
-import { href } from '../lib/router.js';
-import { html, useState } from '../lib/ui.js';
-import { Icon, OrderNo } from '../components/basic.js';
+import { t } from '../../browser/lib/i18n.js';
+import { href } from '../../browser/lib/router.js';
+import { html, useState } from '../../browser/lib/ui.js';
+import { Icon, OrderNo } from '../../browser/components/basic.js';
 import { CouponBadge, Revoke } from '../components/coupons.js';
 import { Code } from '../components/inputs.js';
 import { ActionDialog } from '../components/overlay.js';

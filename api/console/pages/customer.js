@@ -1,16 +1,16 @@
 // One customer: the wallet, the level, and all orders.
 
 import { send, useList, useResource } from '../lib/api.js';
-import { home, money, number } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { href } from '../lib/router.js';
+import { home, money, number } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { href } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html, useState } from '../lib/ui.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { Annotation } from '../components/annotation.js';
-import { Badge, Copy, Icon, Time } from '../components/basic.js';
+import { Badge, Copy, Icon, Time } from '../../browser/components/basic.js';
 import { labelOf, useLevels } from '../components/choices.js';
 import { useWrite } from '../components/edit.js';
-import { Amount, Segments, Text } from '../components/fields.js';
+import { Amount, Segments, Text } from '../../browser/components/fields.js';
 import { ActionDialog } from '../components/overlay.js';
 import { Figure, Page, UnloadedCard } from '../components/page.js';
 import { customerName, OnlyPastOrders, pastDate, PastOrdersCard } from '../components/past-orders.js';
@@ -27,14 +27,14 @@ import { CustomerFields } from './customer/own-fields.js';
 import { TaxExemptions } from './customer/tax-exemptions.js';
 import { MessagesCard } from './notifications/card.js';
 
-/** @typedef {import('../types').Order} Order */
+/** @typedef {import('../../browser/types').Order} Order */
 
 /** @param {{ id: string }} props */
 export default function CustomerPage({ id }) {
   const { data: customer, error } = useResource(`/customers/${id}`);
   const [changing, setChanging] = useState(false);
   const levels = useLevels();
-  /** @type {import('../types').PastOrder[]} */
+  /** @type {import('../../browser/types').PastOrder[]} */
   const past = useList(may('customers:read') && '/past-orders', { customer_id: id }).data?.data ?? [];
   const hasPastOrders = past.length > 0;
   const back = /** @type {[string, string]} */ (['/customers', t('Customers')]);
@@ -146,7 +146,7 @@ export default function CustomerPage({ id }) {
   `;
 }
 
-/** @param {{ customer: import('../types').Customer, onClose: () => void }} props */
+/** @param {{ customer: import('../../browser/types').Customer, onClose: () => void }} props */
 function Change({ customer, onClose }) {
   // A guest cannot pay from a wallet.
   const isGuest = customer.registration === 'GUEST';

@@ -1,11 +1,11 @@
 import { send, useResource } from '../lib/api.js';
-import { readableEmail } from '../lib/email.js';
-import { number, time } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { go, href, route } from '../lib/router.js';
+import { readableEmail } from '../../browser/lib/email.js';
+import { number, time } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { go, href, route } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html, useState } from '../lib/ui.js';
-import { Icon, Money, Time } from '../components/basic.js';
+import { html, useState } from '../../browser/lib/ui.js';
+import { Icon, Money, Time } from '../../browser/components/basic.js';
 import { labelOf, useLevels } from '../components/choices.js';
 import { useWrite } from '../components/edit.js';
 import { Export } from '../components/export.js';
@@ -16,7 +16,7 @@ import { Empty } from '../components/state.js';
 import { DataTable } from '../components/table.js';
 import { NewCustomer } from './customer/new.js';
 
-/** @typedef {import('../types').Customer} Customer */
+/** @typedef {import('../../browser/types').Customer} Customer */
 
 export default function Customers() {
   const [adding, setAdding] = useState(false);

@@ -1,17 +1,17 @@
 // The messages from the contact form. Staff reply with their own mail program.
 
 import { send, useResource } from '../lib/api.js';
-import { t } from '../lib/i18n.js';
-import { href, route } from '../lib/router.js';
+import { t } from '../../browser/lib/i18n.js';
+import { href, route } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html, useState } from '../lib/ui.js';
-import { Badge, Time } from '../components/basic.js';
+import { html, useState } from '../../browser/lib/ui.js';
+import { Badge, Time } from '../../browser/components/basic.js';
 import { useWrite } from '../components/edit.js';
 import { ActionDialog } from '../components/overlay.js';
 import { Page, TabRow } from '../components/page.js';
 import { Banner, Empty, Fault, Loading } from '../components/state.js';
 
-/** @typedef {import('../types').Enquiry} Enquiry */
+/** @typedef {import('../../browser/types').Enquiry} Enquiry */
 
 const PATH = '/enquiries';
 /** Number of characters that a reply quotes. Mail programs reject long links. */

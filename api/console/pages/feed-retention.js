@@ -1,23 +1,23 @@
 // The card that sets when old events move from the nodes to the backup store.
 
 import { send, useResource } from '../lib/api.js';
-import { number, time } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
+import { number, time } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
 import { may } from '../lib/session.js';
-import { html, useState } from '../lib/ui.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { useWrite } from '../components/edit.js';
-import { Text } from '../components/fields.js';
+import { Text } from '../../browser/components/fields.js';
 import { FormDialog } from '../components/dialog-form.js';
 import { Card, Pairs, UnloadedCard } from '../components/page.js';
 import { Banner } from '../components/state.js';
-import { toast } from '../components/toast.js';
+import { toast } from '../../browser/components/toast.js';
 
 const PATH = '/cluster/feed-retention';
 
 /** A number means days. The API can also set other units. @param {Record<string, string>} values */
 const write = values => send('PUT', PATH, { keep: values.keep.trim().replace(/^\d+$/, '$&d') || null });
 
-/** @typedef {import('../types').FeedGap} Gap */
+/** @typedef {import('../../browser/types').FeedGap} Gap */
 
 const check = (body = {}) => send('POST', `${PATH}/check`, body, { retries: 0 });
 
@@ -58,7 +58,7 @@ export function FeedRetentionCard() {
     if (!found.length) toast(t('The check has found nothing missing.'));
   };
   if (error || !data) return html`<${UnloadedCard} error=${error} rows=${3} />`;
-  const state = /** @type {import('../types').FeedRetention} */ (data);
+  const state = /** @type {import('../../browser/types').FeedRetention} */ (data);
   const days = state.keep?.replace(/d$/, '') ?? '';
   const megabytes = state.archived_bytes && Math.max(0.1, state.archived_bytes / 1e6);
   /** @type {Record<string, string>} */

@@ -1,11 +1,11 @@
 // One flash sale. Its figures follow the orders as they arrive.
 
 import { useResource } from '../lib/api.js';
-import { home, number } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { href } from '../lib/router.js';
-import { html } from '../lib/ui.js';
-import { Check } from '../components/fields.js';
+import { home, number } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { href } from '../../browser/lib/router.js';
+import { html } from '../../browser/lib/ui.js';
+import { Check } from '../../browser/components/fields.js';
 import { Count, Minor } from '../components/inputs.js';
 import { Card, Figure } from '../components/page.js';
 import { gauge, NameFields, RulePage, ScheduleFields } from '../components/rule.js';
@@ -63,7 +63,7 @@ function Form({ rule, values, field, set, locked }) {
               <${SkuFinder}
                 label=${label}
                 fault=${fault}
-                onPick=${(/** @type {import('../types').StockLevel} */ one) =>
+                onPick=${(/** @type {import('../../browser/types').StockLevel} */ one) =>
                   set({ sku_id: one.sku_id, currency: one.price.currency })
                 }
               />

@@ -1,20 +1,20 @@
 // One gift card: its balance, where the money went, and what staff can change.
 
 import { send, useResource } from '../lib/api.js';
-import { lastMinute, money } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { href } from '../lib/router.js';
-import { html } from '../lib/ui.js';
+import { lastMinute, money } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { href } from '../../browser/lib/router.js';
+import { html } from '../../browser/lib/ui.js';
 import { ActionButtons } from '../components/actions.js';
-import { OrderNo } from '../components/basic.js';
+import { OrderNo } from '../../browser/components/basic.js';
 import { FormDialog } from '../components/dialog-form.js';
-import { Amount, Check, Select, Text } from '../components/fields.js';
+import { Amount, Check, Select, Text } from '../../browser/components/fields.js';
 import { cardBadge, cardFields, cardName, cardSources } from '../components/gift-cards.js';
 import { Card, Page, Pairs, UnloadedPage } from '../components/page.js';
 import { Banner } from '../components/state.js';
-import { Timeline } from '../components/timeline.js';
+import { Timeline } from '../../browser/components/timeline.js';
 
-/** @typedef {import('../types').GiftCardDetails} GiftCard */
+/** @typedef {import('../../browser/types').GiftCardDetails} GiftCard */
 
 /** @param {string} id */
 function orderLink(id) {

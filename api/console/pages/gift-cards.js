@@ -1,16 +1,16 @@
 // All gift cards with their balances, and what the shop owes for them.
 
 import { send, useResource } from '../lib/api.js';
-import { home, money } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { href } from '../lib/router.js';
+import { home, money } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { href } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html, useState } from '../lib/ui.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { Button } from '../components/actions.js';
-import { Icon, Time } from '../components/basic.js';
+import { Icon, Time } from '../../browser/components/basic.js';
 import { FormDialog } from '../components/dialog-form.js';
 import { Export } from '../components/export.js';
-import { Amount, Text } from '../components/fields.js';
+import { Amount, Text } from '../../browser/components/fields.js';
 import { cardBadge, cardFields, cardName, cardSources } from '../components/gift-cards.js';
 import { Page } from '../components/page.js';
 import { Secret } from '../components/secret.js';
@@ -40,7 +40,7 @@ const columns = () => [
 export default function GiftCards() {
   const [isIssuing, setIssuing] = useState(false);
   const [code, setCode] = useState('');
-  /** @type {import('../types').LedgerSum[]} */
+  /** @type {import('../../browser/types').LedgerSum[]} */
   const accounts = useResource(may('payments:read') && '/ledger/trial-balance').data?.accounts ?? [];
   const owed = accounts
     .filter(one => one.account === 'gift_cards')

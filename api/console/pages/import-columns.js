@@ -1,11 +1,11 @@
 // The columns of a plain table on the page Import: what each one means, and what the table does.
 
-import { t } from '../lib/i18n.js';
-import { html } from '../lib/ui.js';
-import { Select } from '../components/fields.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html } from '../../browser/lib/ui.js';
+import { Select } from '../../browser/components/fields.js';
 import { Card } from '../components/page.js';
 
-/** @typedef {import('../types').ImportedColumn} Column */
+/** @typedef {import('../../browser/types').ImportedColumn} Column */
 
 /** @typedef {[field: string, label: string][]} Fields */
 
@@ -154,7 +154,7 @@ function mapWith(columns, changed, field) {
     .join(',');
 }
 
-/** @param {{ table: import('../types').ImportedTable, questions: import('../types').ImportQuestion[], busy: boolean, onAnswer: (some: object) => void }} props */
+/** @param {{ table: import('../../browser/types').ImportedTable, questions: import('../../browser/types').ImportQuestion[], busy: boolean, onAnswer: (some: object) => void }} props */
 export function TableColumns({ table, questions, busy, onAnswer }) {
   const open = (/** @type {string} */ id) => questions.find(question => question.id === id && question.is_open);
   const [map, mode] = [open('map'), open('mode')];

@@ -1,6 +1,6 @@
 // The names of the formats of imported files, which the API has in English.
 
-import { t } from '../lib/i18n.js';
+import { t } from '../../browser/lib/i18n.js';
 
 /** Returns a name such as `Shopify orders` in the person's language. @param {string} name */
 export function formatName(name) {

@@ -3,13 +3,13 @@
 // code has a line here.
 
 import { get, getPages, useResource } from '../lib/api.js';
-import { number } from '../lib/format.js';
-import { t, translationOf } from '../lib/i18n.js';
-import { html, useState } from '../lib/ui.js';
-import { Icon } from '../components/basic.js';
+import { number } from '../../browser/lib/format.js';
+import { t, translationOf } from '../../browser/lib/i18n.js';
+import { html, useState } from '../../browser/lib/ui.js';
+import { Icon } from '../../browser/components/basic.js';
 import { Card, UnloadedCard } from '../components/page.js';
 
-/** @typedef {import('../types').ImportIssue} Issue */
+/** @typedef {import('../../browser/types').ImportIssue} Issue */
 
 /** @returns {Record<string, string>} */
 const causes = () => ({

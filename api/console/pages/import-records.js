@@ -1,15 +1,15 @@
 // The preview of a file with customers, past orders or tracking numbers: what the import will do with each.
 
-import { readableEmail } from '../lib/email.js';
-import { money, number, time } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { html } from '../lib/ui.js';
-import { Badge } from '../components/basic.js';
+import { readableEmail } from '../../browser/lib/email.js';
+import { money, number, time } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html } from '../../browser/lib/ui.js';
+import { Badge } from '../../browser/components/basic.js';
 import { cardName } from '../components/gift-cards.js';
 import { Card, Figure } from '../components/page.js';
 import { formatName } from './import-formats.js';
 
-/** @typedef {import('../types').ImportPreview} Preview */
+/** @typedef {import('../../browser/types').ImportPreview} Preview */
 /** @typedef {{ row: number, outcome: string, cells: unknown[] }} Row */
 
 /** @type {Intl.DateTimeFormatOptions} */

@@ -3,28 +3,28 @@
 // page can be closed, and other people see it, too.
 
 import { get, Problem, refresh, send, sendFile, useList, useRefreshEvery, useResource } from '../lib/api.js';
-import { download } from '../lib/browser.js';
-import { money, number } from '../lib/format.js';
-import { t, translationOf } from '../lib/i18n.js';
+import { download } from '../../browser/lib/browser.js';
+import { money, number } from '../../browser/lib/format.js';
+import { t, translationOf } from '../../browser/lib/i18n.js';
 import { useOpening } from '../lib/opening.js';
-import { go, href, route } from '../lib/router.js';
+import { go, href, route } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html, useState } from '../lib/ui.js';
-import { Badge, Icon, Money, Time } from '../components/basic.js';
+import { html, useState } from '../../browser/lib/ui.js';
+import { Badge, Icon, Money, Time } from '../../browser/components/basic.js';
 import { DropFile } from '../components/drop-file.js';
-import { Check, Select } from '../components/fields.js';
+import { Check, Select } from '../../browser/components/fields.js';
 import { Card, Figure, Meter, Page, UnloadedCard } from '../components/page.js';
 import { Banner, Empty, Fault, Reason } from '../components/state.js';
 import { DataTable } from '../components/table.js';
-import { toast } from '../components/toast.js';
+import { toast } from '../../browser/components/toast.js';
 import { UndoButton, UndoProgress, undoStatus } from '../components/undo.js';
 import { TableColumns } from './import-columns.js';
 import { formatName } from './import-formats.js';
 import { Issues, StoredIssues } from './import-problems.js';
 import { recordCount, RecordFigures, RecordTable, recordWords } from './import-records.js';
 
-/** @typedef {import('../types').ImportPreview} Preview */
-/** @typedef {import('../types').Import} Import */
+/** @typedef {import('../../browser/types').ImportPreview} Preview */
+/** @typedef {import('../../browser/types').Import} Import */
 
 const SHOWN = 20;
 /** Maximum number of ignored columns that are named without being asked for. */
@@ -245,7 +245,9 @@ function Progress({ id }) {
     return t('{n} product|{n} products', { n: counts.created + counts.changed + counts.unchanged + counts.failed });
   };
   const seesRows = !!one && (!records || mayImport(one.kind));
-  const person = staff?.data.find((/** @type {import('../types').Staff} */ person) => person.id === one?.created_by)?.name;
+  const person = staff?.data.find(
+    (/** @type {import('../../browser/types').Staff} */ person) => person.id === one?.created_by,
+  )?.name;
 
   return html`
     <${Page}
@@ -552,14 +554,14 @@ function IgnoredColumns({ names }) {
   `;
 }
 
-/** The units that a product arrives with. @param {import('../types').ImportedVariant[]} variants */
+/** The units that a product arrives with. @param {import('../../browser/types').ImportedVariant[]} variants */
 function onHand(variants) {
   const counted = variants.filter(one => one.is_tracked);
   if (variants.length && !counted.length) return t('Not counted');
   return number(counted.reduce((sum, one) => sum + (one.on_hand ?? 0), 0));
 }
 
-/** @param {import('../types').ImportedPrice} row */
+/** @param {import('../../browser/types').ImportedPrice} row */
 const priceChange = ({ current_price: old, price }) =>
   old && money(old) !== money(price) ? `${money(old)} → ${money(price)}` : money(price);
 
@@ -591,7 +593,7 @@ const Levels = ({ title = t('Preview'), label = t('SKU'), name, count, rows }) =
   <//>
 `;
 
-/** @typedef {import('../types').ImportQuestion} Question */
+/** @typedef {import('../../browser/types').ImportQuestion} Question */
 
 /** The name of the market that a question is about, or an empty text. @param {Question} question */
 const marketOf = ({ id, options }) => (id === 'markets' ? options[0].label.replace(/: \w+$/, '') : '');
@@ -612,7 +614,7 @@ const answerText = ({ value, label }) =>
     point: t('Point, as in 9.90'),
   })[value] ?? label;
 
-/** A table of changes may have changed only prices. @param {import('../types').Import} job */
+/** A table of changes may have changed only prices. @param {import('../../browser/types').Import} job */
 const isOfStock = ({ kind, results }) => kind === 'STOCK' && (results.stock.changed > 0 || !results.prices.changed);
 
 /** Formats the amount at the end of a text, which the API writes with all its decimals. @param {string} text */
@@ -625,7 +627,7 @@ const example = (id, preview = '') =>
     ? withMoney(preview.replace(/ is not .*/, ' → ?').replace(/ is (rounded to )?/, ' → '))
     : preview;
 
-/** The question in the language of the console. @param {import('../types').ImportQuestion} question */
+/** The question in the language of the console. @param {import('../../browser/types').ImportQuestion} question */
 const say = ({ id, text }) =>
   !translationOf('What the columns mean')
     ? text

@@ -1,21 +1,21 @@
 // All invoices and credit notes, and their files for the accountant.
 
 import { useResource } from '../lib/api.js';
-import { monthOptions, today } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { EU } from '../lib/regions.js';
-import { href, route, setQuery } from '../lib/router.js';
+import { monthOptions, today } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { EU } from '../../browser/lib/regions.js';
+import { href, route, setQuery } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html } from '../lib/ui.js';
-import { Money } from '../components/basic.js';
+import { html } from '../../browser/lib/ui.js';
+import { Money } from '../../browser/components/basic.js';
 import { Export, pageFilters } from '../components/export.js';
-import { Select } from '../components/fields.js';
+import { Select } from '../../browser/components/fields.js';
 import { Empty } from '../components/state.js';
 import { DataTable } from '../components/table.js';
 import { dayText, FileButtons, paperNote, signed } from './invoices/documents.js';
 import { InvoicesPage, useInvoiceSettings } from './invoices/frame.js';
 
-/** @typedef {import('../types').Invoice} Invoice */
+/** @typedef {import('../../browser/types').Invoice} Invoice */
 
 function filters() {
   const { q, ...others } = pageFilters(['q', 'type', 'issued_gte', 'issued_lte'])();

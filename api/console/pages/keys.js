@@ -1,18 +1,18 @@
 // The keyring of the cluster, and the steps that change a key. The page never sees a key, only ids.
 
 import { send, useRefreshEvery, useResource } from '../lib/api.js';
-import { number } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
+import { number } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
 import { may } from '../lib/session.js';
-import { html, useState } from '../lib/ui.js';
-import { Badge, Time } from '../components/basic.js';
+import { html, useState } from '../../browser/lib/ui.js';
+import { Badge, Time } from '../../browser/components/basic.js';
 import { useWrite } from '../components/edit.js';
 import { ActionDialog, Confirm } from '../components/overlay.js';
 import { Card, Page, Pairs, UnloadedCard } from '../components/page.js';
 import { Banner } from '../components/state.js';
 import { keyStatuses } from './keys/statuses.js';
 
-/** @typedef {import('../types').Keyring} Keyring */
+/** @typedef {import('../../browser/types').Keyring} Keyring */
 /** @typedef {{ path: string, body?: object, verb: string, text: string, typed?: string, warning?: string }} Step */
 
 const PATH = '/cluster/keys';
@@ -100,7 +100,7 @@ export default function Keys() {
   `;
 }
 
-/** @param {{ of: import('../types').KeyringKey }} props */
+/** @param {{ of: import('../../browser/types').KeyringKey }} props */
 function Key({ of: { key_id, status, since } }) {
   const body = { key_id };
   /** @type {Record<string, [string?, Step?]>} */
@@ -185,7 +185,7 @@ function Secrets({ of: { cipher, secrets } }) {
   `;
 }
 
-/** @param {{ of: import('../types').NodeKeys }} props */
+/** @param {{ of: import('../../browser/types').NodeKeys }} props */
 function NodeKeys({ of: node }) {
   const kinds = Object.entries({ peer: node.peer_keys, shop: node.shop_keys, admin: node.admin_keys });
   const rows = kinds.flatMap(([kind, ids]) =>
@@ -214,7 +214,7 @@ function NodeKeys({ of: node }) {
   `;
 }
 
-/** @param {{ of: import('../types').NodeDisk }} props */
+/** @param {{ of: import('../../browser/types').NodeDisk }} props */
 function DiskBadge({ of: { status, leftovers, exposed_keys } }) {
   const isProtected = !leftovers.length && !exposed_keys.length;
   const [tone, text] = {

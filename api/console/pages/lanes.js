@@ -1,13 +1,13 @@
 // Calls to providers: the state of each lane, and the dead letters, which are no longer retried.
 
 import { useRefreshEvery, useResource } from '../lib/api.js';
-import { number } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { href } from '../lib/router.js';
+import { number } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { href } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html } from '../lib/ui.js';
+import { html } from '../../browser/lib/ui.js';
 import { usePost } from '../components/actions.js';
-import { statusBadge, Time } from '../components/basic.js';
+import { statusBadge, Time } from '../../browser/components/basic.js';
 import { Card, Page, Pairs, UnloadedCard } from '../components/page.js';
 import { methodName, orderLink, pageOfDocument } from '../components/payments.js';
 import { Empty } from '../components/state.js';
@@ -46,10 +46,10 @@ const kinds = () => ({ payment: t('Payment'), refund: t('Refund'), withdrawal: t
 const laneName = name =>
   name === 'app' ? t('Labels from apps') : (trackingServices()[name]?.name ?? messageLanes()[name] ?? methodName(name));
 
-/** Most shops use few of the media for messages. @param {import('../types').Lane} lane */
+/** Most shops use few of the media for messages. @param {import('../../browser/types').Lane} lane */
 const isShown = lane => !(lane.name in messageLanes()) || lane.succeeded + lane.failed + lane.in_flight + lane.waiting > 0;
 
-/** @param {import('../types').Lane} lane */
+/** @param {import('../../browser/types').Lane} lane */
 function laneCard({ name, breaker, succeeded, failed, in_flight, waiting, delay_ms, last_error }) {
   const state = breaker !== 'CLOSED' || succeeded ? breaker : failed ? 'FAILING' : 'UNUSED';
   return html`
@@ -124,7 +124,7 @@ export default function Lanes() {
         path="/lanes/dead-letters"
         count=${false}
         columns=${columns}
-        link=${(/** @type {import('../types').DeadLetter} */ one) =>
+        link=${(/** @type {import('../../browser/types').DeadLetter} */ one) =>
           /^(pay|ref|wdr)_/.test(one.id) ? pageOfDocument(one.id) : href(one.order_no ? `/orders/${one.order_no}` : '/lanes')
         }
         empty=${

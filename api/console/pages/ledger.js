@@ -1,20 +1,20 @@
 // The trial balance, now or at the end of a day. Each account leads to its postings.
 
 import { useResource } from '../lib/api.js';
-import { today } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { href, route, setQuery } from '../lib/router.js';
+import { today } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { href, route, setQuery } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html } from '../lib/ui.js';
-import { Badge, Money } from '../components/basic.js';
+import { html } from '../../browser/lib/ui.js';
+import { Badge, Money } from '../../browser/components/basic.js';
 import { Export } from '../components/export.js';
-import { Text } from '../components/fields.js';
+import { Text } from '../../browser/components/fields.js';
 import { AsOfNote, Card, Page, UnloadedCard } from '../components/page.js';
 import { Empty } from '../components/state.js';
 import { accountName } from './ledger/accounts.js';
 import Entries from './ledger/entries.js';
 
-/** @typedef {import('../types').TrialBalance} TrialBalance */
+/** @typedef {import('../../browser/types').TrialBalance} TrialBalance */
 
 const PATH = '/ledger/trial-balance';
 

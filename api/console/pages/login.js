@@ -1,10 +1,10 @@
 import { heard, useResource } from '../lib/api.js';
-import { lang, languagesWith, setLang, t } from '../lib/i18n.js';
-import { route } from '../lib/router.js';
+import { lang, languagesWith, setLang, t } from '../../browser/lib/i18n.js';
+import { route } from '../../browser/lib/router.js';
 import { checkPasswordLink, createOwner, requestReset, setPasswordByLink, signIn } from '../lib/session.js';
 import { wantsTechnical } from '../lib/technical.js';
-import { html, useEffect, useState } from '../lib/ui.js';
-import { Check, Text } from '../components/fields.js';
+import { html, useEffect, useState } from '../../browser/lib/ui.js';
+import { Check, Text } from '../../browser/components/fields.js';
 import { Mark } from '../components/shell.js';
 import { Banner } from '../components/state.js';
 
@@ -164,7 +164,7 @@ function Steps({ onShop }) {
 }
 
 function Providers() {
-  /** @type {import('../types').SignInProviders | undefined} */
+  /** @type {import('../../browser/types').SignInProviders | undefined} */
   const offered = useResource('/auth/oidc/providers').data;
   return (
     offered?.redirect_uri &&

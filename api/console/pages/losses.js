@@ -1,18 +1,18 @@
 // Purchases that have lost money after the sale, or have kept a discount although units went back.
 
 import { useResource } from '../lib/api.js';
-import { money, number } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { href, route } from '../lib/router.js';
+import { money, number } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { href, route } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html } from '../lib/ui.js';
-import { Money, Time } from '../components/basic.js';
+import { html } from '../../browser/lib/ui.js';
+import { Money, Time } from '../../browser/components/basic.js';
 import { Figure } from '../components/page.js';
 import { Banner, Empty } from '../components/state.js';
 import { DataTable } from '../components/table.js';
 import { LossesFrame, chosenPeriod, orderColumns } from './losses/frame.js';
 
-/** @typedef {import('../types').PurchaseLoss} PurchaseLoss */
+/** @typedef {import('../../browser/types').PurchaseLoss} PurchaseLoss */
 
 const PATH = '/reports/losses';
 const PAGE_ROWS = 50;
@@ -49,7 +49,7 @@ const columns = () => [
 
 export default function Losses() {
   const [period, { cursor }] = [chosenPeriod(), route.value.query];
-  /** The table makes the same request, so both share it. @type {import('../types').LossReport | undefined} */
+  /** The table makes the same request, so both share it. @type {import('../../browser/types').LossReport | undefined} */
   const report = useResource(PATH, { limit: PAGE_ROWS, cursor, ...period }).data;
   return html`
     <${LossesFrame} path=${PATH} complete=${report?.complete} note=${t('Goods that are gone, less their discount and what was paid.')}>

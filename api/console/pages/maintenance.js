@@ -1,18 +1,18 @@
 // Maintenance windows, in which buyers and programs cannot write.
 
 import { send, useResource } from '../lib/api.js';
-import { uuid } from '../lib/browser.js';
-import { fromShopTime, now, time, toShopTime, zone } from '../lib/format.js';
-import { shopLanguages, t } from '../lib/i18n.js';
+import { uuid } from '../../browser/lib/browser.js';
+import { fromShopTime, now, time, toShopTime, zone } from '../../browser/lib/format.js';
+import { shopLanguages, t } from '../../browser/lib/i18n.js';
 import { may } from '../lib/session.js';
-import { html, useState } from '../lib/ui.js';
-import { Badge } from '../components/basic.js';
+import { html, useState } from '../../browser/lib/ui.js';
+import { Badge } from '../../browser/components/basic.js';
 import { FormDialog } from '../components/dialog-form.js';
-import { Check, Period, Text } from '../components/fields.js';
+import { Check, Period, Text } from '../../browser/components/fields.js';
 import { Card, Page, UnloadedCard } from '../components/page.js';
 import { Empty } from '../components/state.js';
 
-/** @typedef {import('../types').MaintenanceWindow} MaintenanceWindow */
+/** @typedef {import('../../browser/types').MaintenanceWindow} MaintenanceWindow */
 
 const PATH = '/cluster/maintenance';
 const mayChange = () => may('cluster:write') || may('settings:write');

@@ -1,21 +1,21 @@
 // The manufacturers that the pages of products name.
 
 import { send } from '../lib/api.js';
-import { t } from '../lib/i18n.js';
-import { countries } from '../lib/regions.js';
+import { t } from '../../browser/lib/i18n.js';
+import { countries } from '../../browser/lib/regions.js';
 import { may } from '../lib/session.js';
-import { html, useState } from '../lib/ui.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { Button } from '../components/actions.js';
-import { Tool } from '../components/basic.js';
+import { Tool } from '../../browser/components/basic.js';
 import { FormDialog } from '../components/dialog-form.js';
-import { Check, Text } from '../components/fields.js';
+import { Check, Text } from '../../browser/components/fields.js';
 import { Optional } from '../components/inputs.js';
 import { Page } from '../components/page.js';
 import { RemoveRule } from '../components/rule.js';
 import { Empty } from '../components/state.js';
 import { DataTable } from '../components/table.js';
 
-/** @typedef {import('../types').Manufacturer} Manufacturer */
+/** @typedef {import('../../browser/types').Manufacturer} Manufacturer */
 /** @typedef {import('../components/form.js').Binder} Binder */
 
 const PATH = '/manufacturers';

@@ -1,12 +1,12 @@
 // The account of the person who is signed in.
 
 import { send } from '../lib/api.js';
-import { t } from '../lib/i18n.js';
+import { t } from '../../browser/lib/i18n.js';
 import { begin, session, signOut } from '../lib/session.js';
-import { html, useState } from '../lib/ui.js';
-import { Badge, Icon } from '../components/basic.js';
+import { html, useState } from '../../browser/lib/ui.js';
+import { Badge, Icon } from '../../browser/components/basic.js';
 import { useWrite } from '../components/edit.js';
-import { Text } from '../components/fields.js';
+import { Text } from '../../browser/components/fields.js';
 import { Card, Page, Pairs } from '../components/page.js';
 import { Reason } from '../components/state.js';
 import { OwnSignIn } from './me/sign-in.js';

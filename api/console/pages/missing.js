@@ -1,5 +1,5 @@
-import { t } from '../lib/i18n.js';
-import { html } from '../lib/ui.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html } from '../../browser/lib/ui.js';
 import { Card, Page } from '../components/page.js';
 import { Empty } from '../components/state.js';
 

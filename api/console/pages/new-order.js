@@ -2,17 +2,17 @@
 
 import { isTemporary, send, useResource } from '../lib/api.js';
 import { rejection } from '../lib/faults.js';
-import { major, money, split, withLocalPoint } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
+import { major, money, split, withLocalPoint } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
 import { isOnline } from '../lib/payments.js';
-import { beforeLeaving, go, route } from '../lib/router.js';
+import { beforeLeaving, go, route } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html, useState } from '../lib/ui.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { AgentField, useAgent } from '../components/agents.js';
 import { Explanation, useQuote } from '../components/bill.js';
 import { paymentMethods, useSetting } from '../components/choices.js';
 import { useWrite } from '../components/edit.js';
-import { Period, Text } from '../components/fields.js';
+import { Period, Text } from '../../browser/components/fields.js';
 import { CustomerField } from '../components/finder.js';
 import { useDraft, useGuard } from '../components/form.js';
 import { Code, Minor, Optional } from '../components/inputs.js';
@@ -25,14 +25,14 @@ import { IMPERSONAL, useDelivery } from './new-order/delivery.js';
 import { Terms, termsOf } from './new-order/terms.js';
 import { useItemFields } from './order/own-fields.js';
 
-/** @typedef {import('../types').Customer} Customer */
+/** @typedef {import('../../browser/types').Customer} Customer */
 
 export default function NewOrder() {
   const { restock } = route.value.query;
   return html`<${Draft} key=${restock} restock=${restock} />`;
 }
 
-/** What one unit costs now, with sales and price lists. @param {{ sku: import('../types').StockLevel, buyer?: string }} props */
+/** What one unit costs now, with sales and price lists. @param {{ sku: import('../../browser/types').StockLevel, buyer?: string }} props */
 function Price({ sku: { sku_id, sellable, price }, buyer }) {
   const body = sellable && { order: { items: [{ sku_id, quantity: 1 }], user_id: buyer } };
   const { quote, busy } = useQuote('/orders/manual/quote', body);
@@ -143,12 +143,12 @@ function Draft({ restock }) {
                 priceOf=${
                   restock
                     ? undefined
-                    : (/** @type {import('../types').StockLevel} */ sku) => html`<${Price} sku=${sku} buyer=${customer?.id} />`
+                    : (/** @type {import('../../browser/types').StockLevel} */ sku) => html`<${Price} sku=${sku} buyer=${customer?.id} />`
                 }
                 shortages=${quote?.shortages}
                 beside=${
                   maySetPrices
-                    ? (/** @type {import('../types').StockLevel} */ { sku_id, name, price }) => html`
+                    ? (/** @type {import('../../browser/types').StockLevel} */ { sku_id, name, price }) => html`
                         <${Minor}
                           unseen
                           currency=${price.currency}

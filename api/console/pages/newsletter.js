@@ -1,21 +1,21 @@
 // The sign-up for the newsletter, its subscribers with their proofs, and their export.
 
 import { send, useResource } from '../lib/api.js';
-import { time } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { go, href } from '../lib/router.js';
+import { time } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { go, href } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html, useState } from '../lib/ui.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { Button } from '../components/actions.js';
-import { Time, statusBadge } from '../components/basic.js';
-import { Dialog } from '../components/dialog.js';
+import { Time, statusBadge } from '../../browser/components/basic.js';
+import { Dialog } from '../../browser/components/dialog.js';
 import { useWrite } from '../components/edit.js';
 import { Export } from '../components/export.js';
 import { Card, Page, Pairs } from '../components/page.js';
 import { Banner, Empty, MailSetupLink, Reason } from '../components/state.js';
 import { DataTable } from '../components/table.js';
 
-/** @typedef {import('../types').Subscriber} Subscriber */
+/** @typedef {import('../../browser/types').Subscriber} Subscriber */
 
 const SETTINGS = '/config/newsletter';
 
@@ -32,7 +32,7 @@ const columns = () => [
 
 function SignUp() {
   const { data, error } = useResource(SETTINGS);
-  /** @type {import('../types').SetupStep[]} */
+  /** @type {import('../../browser/types').SetupStep[]} */
   const steps = useResource('/setup/checklist').data?.steps ?? [];
   const { busy, problem, run } = useWrite();
   if (!data) return html`<${Reason} of=${error} />`;

@@ -1,9 +1,9 @@
 // The latest log lines of the node that responds.
 
 import { useResource } from '../lib/api.js';
-import { t } from '../lib/i18n.js';
-import { route } from '../lib/router.js';
-import { html } from '../lib/ui.js';
+import { t } from '../../browser/lib/i18n.js';
+import { route } from '../../browser/lib/router.js';
+import { html } from '../../browser/lib/ui.js';
 import { Card, Page, UnloadedCard } from '../components/page.js';
 import { SearchField } from '../components/table.js';
 
@@ -12,7 +12,7 @@ const SHOWN_MAX = 200;
 
 export default function NodeLogPage() {
   const { data, error } = useResource(PATH);
-  const log = /** @type {import('../types').NodeLog | undefined} */ (data);
+  const log = /** @type {import('../../browser/types').NodeLog | undefined} */ (data);
   const wanted = (route.value.query.q ?? '').trim().toLowerCase();
   const found = log?.lines.filter(line => line.toLowerCase().includes(wanted)) ?? [];
   const shown = found.slice(-SHOWN_MAX).reverse();

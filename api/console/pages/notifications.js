@@ -1,16 +1,16 @@
 // The log of messages to buyers and staff.
 
-import { t } from '../lib/i18n.js';
-import { href } from '../lib/router.js';
-import { html } from '../lib/ui.js';
-import { statusBadge, Time } from '../components/basic.js';
+import { t } from '../../browser/lib/i18n.js';
+import { href } from '../../browser/lib/router.js';
+import { html } from '../../browser/lib/ui.js';
+import { statusBadge, Time } from '../../browser/components/basic.js';
 import { orderLink } from '../components/payments.js';
 import { Empty } from '../components/state.js';
 import { DataTable } from '../components/table.js';
 import { MessagesPage, useChannels } from './notifications/frame.js';
 import { allScenes, mediumNames, messageStatuses, obstacle, recipientText, sceneName, optionsOf } from './notifications/words.js';
 
-/** @typedef {import('../types').Notification} Message */
+/** @typedef {import('../../browser/types').Notification} Message */
 
 /** @param {Message} message */
 const recipient = message => html`

@@ -1,20 +1,20 @@
 // The objectives of each service with their budgets, the outages that have spent them, and the deployments.
 
 import { useResource } from '../lib/api.js';
-import { number, time } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { html } from '../lib/ui.js';
-import { Badge, Icon, statusBadge, Time } from '../components/basic.js';
+import { number, time } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html } from '../../browser/lib/ui.js';
+import { Badge, Icon, statusBadge, Time } from '../../browser/components/basic.js';
 import { Card, Figure, Meter, Page, UnloadedCard } from '../components/page.js';
 import { Empty } from '../components/state.js';
 
-/** @typedef {import('../types').Objectives} Report */
+/** @typedef {import('../../browser/types').Objectives} Report */
 
 const PATH = '/cluster/objectives';
 /** Share of a budget below which its meter warns. */
 const LOW = 0.25;
 
-/** @param {import('../types').ServiceName} name */
+/** @param {import('../../browser/types').ServiceName} name */
 const serviceName = name =>
   ({
     shop: t('Whole shop'),
@@ -98,7 +98,7 @@ function Reliability({ report }) {
   `;
 }
 
-/** @param {{ of: import('../types').Objective }} props */
+/** @param {{ of: import('../../browser/types').Objective }} props */
 function Objective({ of }) {
   const names = {
     availability: t('Uptime'),
@@ -175,7 +175,7 @@ const Deployments = ({ report }) =>
     <//>
   `;
 
-/** @param {{ of: import('../types').Deployment }} props */
+/** @param {{ of: import('../../browser/types').Deployment }} props */
 function Deployment({ of }) {
   const seconds = (Date.parse(of.updated_at) - Date.parse(of.started_at)) / 1000;
 

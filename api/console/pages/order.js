@@ -1,24 +1,24 @@
 // One order: what was bought, by whom, and where it goes.
 
 import { send, useResource } from '../lib/api.js';
-import { readableEmail } from '../lib/email.js';
-import { money, split } from '../lib/format.js';
-import { unitsOf } from '../lib/fulfilment.js';
-import { colon, t } from '../lib/i18n.js';
-import { hasRecipient, shortNumber, unshippedUnits } from '../lib/orders.js';
-import { addressText } from '../lib/regions.js';
-import { href, route } from '../lib/router.js';
+import { readableEmail } from '../../browser/lib/email.js';
+import { money, split } from '../../browser/lib/format.js';
+import { unitsOf } from '../../browser/lib/fulfilment.js';
+import { colon, t } from '../../browser/lib/i18n.js';
+import { hasRecipient, shortNumber, unshippedUnits } from '../../browser/lib/orders.js';
+import { addressText } from '../../browser/lib/regions.js';
+import { href, route } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html, useState } from '../lib/ui.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { AddressLines } from '../components/address.js';
 import { Annotation } from '../components/annotation.js';
 import { AsOf, PastBanner, UnloadedPast } from '../components/as-of.js';
-import { Badge, Copy, Icon, Money, OrderNo, Thumb, Time, Tool } from '../components/basic.js';
+import { Badge, Copy, Icon, Money, OrderNo, Thumb, Time, Tool } from '../../browser/components/basic.js';
 import { Entries } from '../components/item-line.js';
 import { logEntry } from '../components/log-entry.js';
 import { Applied, priceListName, Totals } from '../components/bill.js';
 import { FormDialog } from '../components/dialog-form.js';
-import { Text } from '../components/fields.js';
+import { Text } from '../../browser/components/fields.js';
 import { Card, Page, Pairs, UnloadedCard } from '../components/page.js';
 import { Underpriced } from '../components/underpriced.js';
 import { ReversalNotices, TestNotice } from '../components/reversals.js';
@@ -42,7 +42,7 @@ import { isReducible, RemoveItems } from './order/remove.js';
 import { OrderBadge, useNeedsNoParcel } from './order/status.js';
 import { OrderTax } from './order/tax.js';
 
-/** @typedef {import('../types').Order} Order */
+/** @typedef {import('../../browser/types').Order} Order */
 
 /** @param {{ no: string }} props */
 export default function OrderPage({ no }) {

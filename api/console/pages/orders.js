@@ -1,11 +1,11 @@
 import { useResource } from '../lib/api.js';
-import { money } from '../lib/format.js';
-import { comma, t } from '../lib/i18n.js';
-import { IN_PRESALE, isToShip, isUnpaid, NOT_CANCELLED, UNPAID } from '../lib/orders.js';
-import { href, route } from '../lib/router.js';
+import { money } from '../../browser/lib/format.js';
+import { comma, t } from '../../browser/lib/i18n.js';
+import { IN_PRESALE, isToShip, isUnpaid, NOT_CANCELLED, UNPAID } from '../../browser/lib/orders.js';
+import { href, route } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html, useState } from '../lib/ui.js';
-import { Badge, Icon, Money, OrderNo, states, Time } from '../components/basic.js';
+import { html, useState } from '../../browser/lib/ui.js';
+import { Badge, Icon, Money, OrderNo, states, Time } from '../../browser/components/basic.js';
 import { Export } from '../components/export.js';
 import { Page } from '../components/page.js';
 import { OnlyPastOrders, PastOrdersCard, usePastOrders } from '../components/past-orders.js';
@@ -16,7 +16,7 @@ import { WithProposals } from './order/ship.js';
 import { ListedBadge } from './order/status.js';
 import { BatchDialog } from './shipments/batch.js';
 
-/** @typedef {import('../types').Order} Order */
+/** @typedef {import('../../browser/types').Order} Order */
 
 const STATES = [...NOT_CANCELLED.split(','), 'REFUNDING', 'REFUNDED', 'CANCELLED'];
 

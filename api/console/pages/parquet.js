@@ -1,16 +1,16 @@
 // The rows behind the reports as Parquet files: a download, and the bucket to which they are uploaded every hour.
 
 import { get, send, useRefreshEvery } from '../lib/api.js';
-import { download } from '../lib/browser.js';
-import { number, today } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
+import { download } from '../../browser/lib/browser.js';
+import { number, today } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
 import { may } from '../lib/session.js';
-import { html, useState } from '../lib/ui.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { ActionButtons, Button } from '../components/actions.js';
-import { Copy, statusBadge, Time } from '../components/basic.js';
+import { Copy, statusBadge, Time } from '../../browser/components/basic.js';
 import { FormDialog } from '../components/dialog-form.js';
 import { useWrite } from '../components/edit.js';
-import { Select, Text } from '../components/fields.js';
+import { Select, Text } from '../../browser/components/fields.js';
 import { useDraft } from '../components/form.js';
 import { Card, Page, Pairs, UnloadedCard } from '../components/page.js';
 import { Banner, Reason } from '../components/state.js';
@@ -18,7 +18,7 @@ import { bucketAddress, BucketFields, NEW_BUCKET } from './sinks/bucket.js';
 import { errorText, lastErrorPair, stoppedText } from './sinks/status.js';
 import { confirmed, useKept } from './webhooks/receiver.js';
 
-/** @typedef {import('../types').ReportExport} ReportExport */
+/** @typedef {import('../../browser/types').ReportExport} ReportExport */
 
 const PATH = '/config/report-export';
 

@@ -1,19 +1,19 @@
 // One order that another shop has taken.
 
 import { send, useResource } from '../lib/api.js';
-import { readableEmail } from '../lib/email.js';
-import { time } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { go, href } from '../lib/router.js';
+import { readableEmail } from '../../browser/lib/email.js';
+import { time } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { go, href } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html, useState } from '../lib/ui.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { Button } from '../components/actions.js';
 import { AddressLines } from '../components/address.js';
 import { FormDialog } from '../components/dialog-form.js';
 import { Card, Page, Pairs, UnloadedPage } from '../components/page.js';
 import { pastAmount, PastStatus, recipientOf } from '../components/past-orders.js';
 
-/** @typedef {import('../types').PastOrder} PastOrder */
+/** @typedef {import('../../browser/types').PastOrder} PastOrder */
 
 /** @param {{ id: string }} props */
 export default function PastOrderPage({ id }) {

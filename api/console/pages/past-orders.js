@@ -1,14 +1,14 @@
 // The orders that another shop has taken.
 
-import { comma, t } from '../lib/i18n.js';
-import { href } from '../lib/router.js';
-import { html } from '../lib/ui.js';
+import { comma, t } from '../../browser/lib/i18n.js';
+import { href } from '../../browser/lib/router.js';
+import { html } from '../../browser/lib/ui.js';
 import { Export, pageFilters } from '../components/export.js';
 import { Page } from '../components/page.js';
 import { pastAmount, pastDate, PastStatus, recipientOf } from '../components/past-orders.js';
 import { DataTable } from '../components/table.js';
 
-/** @typedef {import('../types').PastOrder} PastOrder */
+/** @typedef {import('../../browser/types').PastOrder} PastOrder */
 
 const filters = pageFilters(['q', 'customer_id']);
 

@@ -1,15 +1,15 @@
 // The work that a restore has paused. Only the banner above all pages leads here.
 
 import { send, useResource } from '../lib/api.js';
-import { t } from '../lib/i18n.js';
-import { href } from '../lib/router.js';
+import { t } from '../../browser/lib/i18n.js';
+import { href } from '../../browser/lib/router.js';
 import { session } from '../lib/session.js';
-import { html, useState } from '../lib/ui.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { FormDialog } from '../components/dialog-form.js';
 import { Card, Page, UnloadedCard } from '../components/page.js';
 import { Banner, Empty } from '../components/state.js';
 
-/** @typedef {import('../types').PausedWork} PausedWork */
+/** @typedef {import('../../browser/types').PausedWork} PausedWork */
 
 /** @param {string} id @returns {Record<string, { title: string, text: string, path?: string, step?: string }>} */
 const kinds = id => ({

@@ -1,13 +1,13 @@
 // One attempt to pay, with the numbers under which its provider knows it.
 
 import { useResource } from '../lib/api.js';
-import { money, time } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
+import { money, time } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
 import { isManual, isOnline, reversalStatuses } from '../lib/payments.js';
 import { may } from '../lib/session.js';
-import { html } from '../lib/ui.js';
+import { html } from '../../browser/lib/ui.js';
 import { ActionButtons, Button, usePost } from '../components/actions.js';
-import { Select } from '../components/fields.js';
+import { Select } from '../../browser/components/fields.js';
 import { Card, Page, Pairs, UnloadedPage } from '../components/page.js';
 import { CallNotice, copyable, methodName, paymentBadge, RecordCard, refundRow, useOfOrder } from '../components/payments.js';
 import { ReversalNotices, TestNotice } from '../components/reversals.js';
@@ -18,14 +18,14 @@ import { receiptActions } from './order/actions.js';
 export default function PaymentPage({ no }) {
   const [path, back] = [`/payments/${no}`, ['/payments/attempts', t('Payments')]];
   const { data, error } = useResource(path);
-  /** @type {import('../types').Refund[]} */
+  /** @type {import('../../browser/types').Refund[]} */
   const ofOrder = useOfOrder('/refunds', data?.order_no) ?? [];
   const awaitsStaff = isManual(data?.provider) && !data.paid_at && may('orders:read');
   const order = useResource(awaitsStaff && `/orders/${data.order_no}`).data;
   const { busy, post, failure } = usePost();
   if (!data) return html`<${UnloadedPage} back=${back} error=${error} />`;
 
-  /** @type {import('../types').PaymentAttempt} */
+  /** @type {import('../../browser/types').PaymentAttempt} */
   const payment = data;
   const refunds = ofOrder.filter(one => one.payouts.some(payout => payout.payment_id === payment.id));
   const isOpen = ['CREATED', 'PENDING'].includes(payment.status);

@@ -1,11 +1,11 @@
 // All money that orders have received, in any way.
 
-import { money } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { href } from '../lib/router.js';
-import { html } from '../lib/ui.js';
+import { money } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { href } from '../../browser/lib/router.js';
+import { html } from '../../browser/lib/ui.js';
 import { actorName } from '../components/actor.js';
-import { OrderNo, Time } from '../components/basic.js';
+import { OrderNo, Time } from '../../browser/components/basic.js';
 import { methodFilter, methodName, pageOfDocument } from '../components/payments.js';
 import { Empty } from '../components/state.js';
 import { DataTable } from '../components/table.js';

@@ -1,18 +1,18 @@
 // The pictures that nothing shows any more, and their deletion.
 
 import { send, useResource } from '../lib/api.js';
-import { number } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
+import { number } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
 import { may } from '../lib/session.js';
-import { html, useState } from '../lib/ui.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { Button } from '../components/actions.js';
-import { Thumb, Time, Tool } from '../components/basic.js';
+import { Thumb, Time, Tool } from '../../browser/components/basic.js';
 import { useWrite } from '../components/edit.js';
 import { Confirm } from '../components/overlay.js';
 import { Card, Page, UnloadedCard } from '../components/page.js';
 import { Empty } from '../components/state.js';
 
-/** @typedef {import('../types').File} StoredFile */
+/** @typedef {import('../../browser/types').File} StoredFile */
 
 const PATH = '/files/unused';
 

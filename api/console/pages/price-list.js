@@ -1,18 +1,18 @@
 // One price list. The API saves its prices separately, so they can be entered once the list exists.
 
 import { send } from '../lib/api.js';
-import { currencies, home } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
+import { currencies, home } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
 import { isInUse } from '../lib/places.js';
-import { html } from '../lib/ui.js';
-import { Select } from '../components/fields.js';
+import { html } from '../../browser/lib/ui.js';
+import { Select } from '../../browser/components/fields.js';
 import { Card } from '../components/page.js';
 import { LevelsField, NameFields, RulePage, ScheduleFields } from '../components/rule.js';
 import { Prices } from '../components/skus.js';
 
 /** @param {{ id: string }} props */
 export default function PriceList({ id }) {
-  /** @param {Partial<import('../types').PriceList>} changes @param {number} version */
+  /** @param {Partial<import('../../browser/types').PriceList>} changes @param {number} version */
   const write = async ({ prices, ...terms }, version) => {
     // Terms come first, so that new prices never apply to buyers for whom they are not meant.
     if (Object.keys(terms).length) ({ version } = await send('PATCH', `/price-lists/${id}`, terms, { version }));

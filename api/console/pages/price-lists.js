@@ -1,6 +1,6 @@
-import { comma, t } from '../lib/i18n.js';
-import { href } from '../lib/router.js';
-import { html } from '../lib/ui.js';
+import { comma, t } from '../../browser/lib/i18n.js';
+import { href } from '../../browser/lib/router.js';
+import { html } from '../../browser/lib/ui.js';
 import { labelOf, useLevels } from '../components/choices.js';
 import { Export } from '../components/export.js';
 import { Page } from '../components/page.js';
@@ -8,7 +8,7 @@ import { NewRule, ruleColumns } from '../components/rule.js';
 import { Empty } from '../components/state.js';
 import { DataTable } from '../components/table.js';
 
-/** @typedef {import('../types').PriceList} PriceList */
+/** @typedef {import('../../browser/types').PriceList} PriceList */
 
 export default function PriceLists() {
   const levels = useLevels();

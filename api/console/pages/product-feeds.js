@@ -1,21 +1,21 @@
 // The feeds for Google and Meta, each with the products that lack data for it.
 
 import { get, send, useList, useResource } from '../lib/api.js';
-import { number } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { href } from '../lib/router.js';
+import { number } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { href } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html, useState } from '../lib/ui.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { Button } from '../components/actions.js';
-import { Badge, Copy, Tool } from '../components/basic.js';
+import { Badge, Copy, Tool } from '../../browser/components/basic.js';
 import { FormDialog } from '../components/dialog-form.js';
-import { Select, Text } from '../components/fields.js';
+import { Select, Text } from '../../browser/components/fields.js';
 import { Card, Page, UnloadedCard } from '../components/page.js';
 import { Banner, Empty, Fault, Loading } from '../components/state.js';
 import { languageOptions, useShopLanguages } from '../components/translations.js';
 
-/** @typedef {import('../types').ProductFeed} Feed */
-/** @typedef {import('../types').IncompleteProduct} Incomplete */
+/** @typedef {import('../../browser/types').ProductFeed} Feed */
+/** @typedef {import('../../browser/types').IncompleteProduct} Incomplete */
 
 const PATH = '/product-feeds';
 const SERVICES = { GOOGLE: 'Google Merchant Center', META: 'Meta (Facebook, Instagram)' };
@@ -39,7 +39,7 @@ const isLeftOut = ({ missing }) => missing.includes('PICTURE') || missing.includ
 /** Checks the whole catalogue. Products that are left out come first. @type {typeof get} */
 async function getGaps(path, _, signal) {
   const first = await get(path, {}, signal);
-  /** @type {import('../types').ProductFeedGaps} */
+  /** @type {import('../../browser/types').ProductFeedGaps} */
   const all = first.body;
   while (all.next_cursor) {
     const { body } = await get(path, { cursor: all.next_cursor }, signal);

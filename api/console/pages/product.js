@@ -1,19 +1,19 @@
 // One product with its variants. Texts, options, prices and new variants are saved together, as one log entry.
 
 import { send, useList, useResource } from '../lib/api.js';
-import { money } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { go, route } from '../lib/router.js';
+import { money } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { go, route } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html, useMemo, useState } from '../lib/ui.js';
+import { html, useMemo, useState } from '../../browser/lib/ui.js';
 import { ActionButtons, usePost } from '../components/actions.js';
 import { Annotation } from '../components/annotation.js';
 import { AsOf } from '../components/as-of.js';
-import { Badge, Icon, Time } from '../components/basic.js';
+import { Badge, Icon, Time } from '../../browser/components/basic.js';
 import { withInputs } from '../components/declared.js';
 import { FormDialog } from '../components/dialog-form.js';
 import { tidy, useEditor } from '../components/edit.js';
-import { Text } from '../components/fields.js';
+import { Text } from '../../browser/components/fields.js';
 import { OwnFieldsCard } from '../components/own-fields.js';
 import { Card, Page, UnloadedCard } from '../components/page.js';
 import { Pictures } from '../components/pictures.js';
@@ -28,7 +28,7 @@ import { SearchListing } from './product/search-listing.js';
 import { Variants } from './product/variants.js';
 import { StockRefusal } from './stock/refusal.js';
 
-/** @typedef {import('../types').Product} Product */
+/** @typedef {import('../../browser/types').Product} Product */
 /** @typedef {import('./product/matrix.js').Variant} Variant */
 
 const blank = () => ({
@@ -81,7 +81,7 @@ function editedFields(skus) {
   return fields;
 }
 
-/** @param {{ product: Product, stock?: { data: import('../types').StockLevel[] } }} props */
+/** @param {{ product: Product, stock?: { data: import('../../browser/types').StockLevel[] } }} props */
 function Edit({ product, stock }) {
   const isNew = !product.id;
   const skus = Object.fromEntries((stock?.data ?? []).map((/** @type {any} */ row) => [row.sku_id, row]));

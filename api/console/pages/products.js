@@ -1,10 +1,10 @@
 import { useList } from '../lib/api.js';
-import { number } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { href, route } from '../lib/router.js';
+import { number } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { href, route } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html } from '../lib/ui.js';
-import { Badge, Icon, Money, Thumb, Time } from '../components/basic.js';
+import { html } from '../../browser/lib/ui.js';
+import { Badge, Icon, Money, Thumb, Time } from '../../browser/components/basic.js';
 import { Export } from '../components/export.js';
 import { Page } from '../components/page.js';
 import { Empty } from '../components/state.js';
@@ -14,7 +14,7 @@ import { BulkMenu } from './products/bulk-change.js';
 import { BulkHistoryLink, BulkProgress } from './products/bulk-progress.js';
 import { levelTone } from './stock/levels.js';
 
-/** @typedef {import('../types').Product} Product */
+/** @typedef {import('../../browser/types').Product} Product */
 
 const add = () => html`
   <a class="btn" href="#/import?kind=PRODUCTS">

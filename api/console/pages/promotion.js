@@ -1,11 +1,11 @@
 // One promotion, next to a simulator. A new one begins with the questions of `Start`.
 
 import { useResource } from '../lib/api.js';
-import { home, money, number } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { route } from '../lib/router.js';
-import { html } from '../lib/ui.js';
-import { Check, Parsed, Select } from '../components/fields.js';
+import { home, money, number } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { route } from '../../browser/lib/router.js';
+import { html } from '../../browser/lib/ui.js';
+import { Check, Parsed, Select } from '../../browser/components/fields.js';
 import { Code, Count, Minor } from '../components/inputs.js';
 import { Card, Figure } from '../components/page.js';
 import { gauge, LevelsField, RulePage, ScheduleFields } from '../components/rule.js';
@@ -165,7 +165,7 @@ const Stacking = ({ values, field, set }) => html`
 /** @param {{ of: { id: string, currency: string, uses_max: number | null, budget_minor: number | null } }} props */
 function Usage({ of: { id, currency, uses_max, budget_minor } }) {
   const { data } = useResource(`/promotions/${id}/usage`);
-  /** @type {import('../types').PromotionReport | undefined} */
+  /** @type {import('../../browser/types').PromotionReport | undefined} */
   const report = useResource(data?.uses > 0 && `/reports/promotions/${id}`).data;
   const elsewhere = report?.spent_in_other_currencies.map(one => `+ ${money(one)}`).join(' ');
   return html`

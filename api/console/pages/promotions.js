@@ -1,7 +1,7 @@
-import { t } from '../lib/i18n.js';
-import { href } from '../lib/router.js';
-import { html } from '../lib/ui.js';
-import { Icon, Money } from '../components/basic.js';
+import { t } from '../../browser/lib/i18n.js';
+import { href } from '../../browser/lib/router.js';
+import { html } from '../../browser/lib/ui.js';
+import { Icon, Money } from '../../browser/components/basic.js';
 import { Page } from '../components/page.js';
 import { NewRule, ruleColumns, Used } from '../components/rule.js';
 import { Empty } from '../components/state.js';

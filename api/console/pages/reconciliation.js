@@ -1,22 +1,22 @@
 // One comparison with a provider: the totals of both sides, the differences, and closing the day.
 
 import { useRefreshEvery, useResource } from '../lib/api.js';
-import { clock, money, number, time } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
+import { clock, money, number, time } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
 import { reconciliationStatuses } from '../lib/payments.js';
 import { may } from '../lib/session.js';
-import { html } from '../lib/ui.js';
+import { html } from '../../browser/lib/ui.js';
 import { ActionButtons, Button, usePost } from '../components/actions.js';
-import { statusBadge } from '../components/basic.js';
+import { statusBadge } from '../../browser/components/basic.js';
 import { logEntry } from '../components/log-entry.js';
-import { Text } from '../components/fields.js';
+import { Text } from '../../browser/components/fields.js';
 import { Card, Page, Pairs, UnloadedCard, UnloadedPage } from '../components/page.js';
 import { coveredTime, methodName, Principal } from '../components/payments.js';
 import { Banner } from '../components/state.js';
 import { Differences } from './reconciliation/differences.js';
 import { Upload } from './reconciliation/upload.js';
 
-/** @typedef {import('../types').Reconciliation} Reconciliation */
+/** @typedef {import('../../browser/types').Reconciliation} Reconciliation */
 /** @typedef {NonNullable<Reconciliation['result']>} Result */
 
 /** Interval at which a running comparison is read, in ms. */

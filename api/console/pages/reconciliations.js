@@ -1,23 +1,23 @@
 // Comparisons of the shop's books with those of its providers, by day.
 
 import { send, useList } from '../lib/api.js';
-import { money, number, today } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
+import { money, number, today } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
 import { isOnline, reconciliationStatuses } from '../lib/payments.js';
-import { go } from '../lib/router.js';
+import { go } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html, useState } from '../lib/ui.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { Button } from '../components/actions.js';
-import { statusBadge } from '../components/basic.js';
+import { statusBadge } from '../../browser/components/basic.js';
 import { paymentMethods } from '../components/choices.js';
 import { FormDialog } from '../components/dialog-form.js';
-import { Select, Text } from '../components/fields.js';
+import { Select, Text } from '../../browser/components/fields.js';
 import { Page } from '../components/page.js';
 import { coveredTime, methodFilter, methodName, pageOfDocument } from '../components/payments.js';
 import { Empty } from '../components/state.js';
 import { DataTable } from '../components/table.js';
 
-/** @typedef {import('../types').Reconciliation} Reconciliation */
+/** @typedef {import('../../browser/types').Reconciliation} Reconciliation */
 
 /** Returns a cell with one amount per currency. @param {(totals: NonNullable<Reconciliation['result']>['totals'][number]) => number} pick */
 const sums =
@@ -76,7 +76,7 @@ export default function Reconciliations() {
   `;
 }
 
-/** @param {{ accounts: import('../types').ProviderAccount[], onClose: () => void }} props */
+/** @param {{ accounts: import('../../browser/types').ProviderAccount[], onClose: () => void }} props */
 function Start({ accounts, onClose }) {
   const apps = Object.keys(paymentMethods()).filter(method => method.startsWith('app_'));
   const options = [

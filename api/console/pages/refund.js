@@ -1,20 +1,20 @@
 // One refund: what it is for, who approves it, and how it is paid out.
 
 import { useResource } from '../lib/api.js';
-import { money, time } from '../lib/format.js';
-import { comma, t } from '../lib/i18n.js';
-import { lineOf } from '../lib/orders.js';
+import { money, time } from '../../browser/lib/format.js';
+import { comma, t } from '../../browser/lib/i18n.js';
+import { lineOf } from '../../browser/lib/orders.js';
 import { isDeferred, isManual, refundStatuses, shownStatus } from '../lib/payments.js';
-import { href } from '../lib/router.js';
+import { href } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html } from '../lib/ui.js';
+import { html } from '../../browser/lib/ui.js';
 import { ActionButtons } from '../components/actions.js';
 import { actorName } from '../components/actor.js';
 import { Annotation } from '../components/annotation.js';
 import { ownReceiptAdvice, useNeedsOther } from '../components/approval.js';
-import { statusBadge } from '../components/basic.js';
+import { statusBadge } from '../../browser/components/basic.js';
 import { paymentMethods } from '../components/choices.js';
-import { Select, Text } from '../components/fields.js';
+import { Select, Text } from '../../browser/components/fields.js';
 import { ItemLine } from '../components/item-line.js';
 import { Card, Page, UnloadedPage } from '../components/page.js';
 import {
@@ -31,7 +31,7 @@ import {
 import { isOwedAfter, owedText } from '../components/reversals.js';
 import { Banner } from '../components/state.js';
 
-/** @typedef {import('../types').Refund} Refund */
+/** @typedef {import('../../browser/types').Refund} Refund */
 
 const checkAdvice = () =>
   t('The provider reports a failed payout as paid. Check there first: the buyer may already have the money.');
@@ -55,10 +55,10 @@ const keptForDebt = ({ amount, payouts }) => ({
 const stuckPayout = ({ payouts }) =>
   payouts.find(({ status, provider }) => ['FAILED', 'ABNORMAL'].includes(status) || (status === 'PENDING' && isManual(provider)));
 
-/** Explains a refund that is owed after a won dispute; undefined for others. @param {Refund} [refund] @param {import('../types').Order} [order] */
+/** Explains a refund that is owed after a won dispute; undefined for others. @param {Refund} [refund] @param {import('../../browser/types').Order} [order] */
 function useDebt(refund, order) {
   const orderNo = refund?.status === 'FAILED' ? refund.order_no : undefined;
-  /** @type {import('../types').Reversal | undefined} */
+  /** @type {import('../../browser/types').Reversal | undefined} */
   const dispute = useOfOrder('/reversals', orderNo)?.find(one => refund && isOwedAfter(refund, one));
   /** @type {Refund[]} */
   const refunds = useOfOrder('/refunds', dispute?.order_no) ?? [];
@@ -154,7 +154,7 @@ function actions(refund, debt) {
 /** Says what the refund is waiting for. @param {{ of: Refund, debt?: string }} props */
 function NextStep({ of: refund, debt }) {
   const needsOther = useNeedsOther();
-  /** @type {import('../types').Reversal | undefined} */
+  /** @type {import('../../browser/types').Reversal | undefined} */
   const dispute = useOfOrder('/reversals', isDeferred(refund) ? refund.order_no : undefined)?.find(one => one.blocks_refunds);
   if (shownStatus(refund) === 'UNDONE')
     return html`<${Banner} text=${t('The dispute was won after all, so this refund no longer counts.')} />`;

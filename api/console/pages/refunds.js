@@ -1,9 +1,9 @@
 // All refunds. They are started on the page of their order.
 
-import { money } from '../lib/format.js';
-import { comma, t } from '../lib/i18n.js';
+import { money } from '../../browser/lib/format.js';
+import { comma, t } from '../../browser/lib/i18n.js';
 import { refundStatuses } from '../lib/payments.js';
-import { html } from '../lib/ui.js';
+import { html } from '../../browser/lib/ui.js';
 import { RefundTabs } from '../components/approval.js';
 import { Export, pageFilters } from '../components/export.js';
 import { Page } from '../components/page.js';
@@ -11,7 +11,7 @@ import { methodFilter, methodName, moneyColumns, pageOfDocument, refundReason } 
 import { Empty } from '../components/state.js';
 import { DataTable } from '../components/table.js';
 
-/** @typedef {import('../types').Refund} Refund */
+/** @typedef {import('../../browser/types').Refund} Refund */
 
 /** Names the ways of a refund, and what is left to pay if that is less than its amount. @param {Refund} refund */
 function methods({ payouts, amount, to_pay }) {

@@ -1,10 +1,10 @@
 // The carts that the shop's own limits keep from being ordered, each with a link to its limit.
 
 import { useResource } from '../lib/api.js';
-import { money } from '../lib/format.js';
-import { comma, t } from '../lib/i18n.js';
-import { href } from '../lib/router.js';
-import { html } from '../lib/ui.js';
+import { money } from '../../browser/lib/format.js';
+import { comma, t } from '../../browser/lib/i18n.js';
+import { href } from '../../browser/lib/router.js';
+import { html } from '../../browser/lib/ui.js';
 import { Card, Page, UnloadedCard } from '../components/page.js';
 import { Empty } from '../components/state.js';
 
@@ -24,7 +24,7 @@ function limitLink(reason) {
   `;
 }
 
-/** @param {import('../types').RefusedCart} cart */
+/** @param {import('../../browser/types').RefusedCart} cart */
 const row = ({ id, total, lines, reasons }) => html`
   <li class="card-part" key=${id}>
     <b class="strong">${money(total)}</b>

@@ -1,10 +1,10 @@
 // The report of sales: the main figures, their course, the way from gross to total sales, and a breakdown.
 
 import { useResource } from '../lib/api.js';
-import { money } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { route, setQuery } from '../lib/router.js';
-import { html } from '../lib/ui.js';
+import { money } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { route, setQuery } from '../../browser/lib/router.js';
+import { html } from '../../browser/lib/ui.js';
 import { Card } from '../components/page.js';
 import { Fault, Loading } from '../components/state.js';
 import { Filters, ROWS_MAX, chosenFilters, dimensions, offeredDimensions } from './reports/dimensions.js';

@@ -1,15 +1,15 @@
 // One dispute, or one refund that was made at the provider: what has happened, and what to do.
 
 import { useResource } from '../lib/api.js';
-import { money, time } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
+import { money, time } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
 import { reversalStatuses } from '../lib/payments.js';
-import { href } from '../lib/router.js';
+import { href } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html } from '../lib/ui.js';
+import { html } from '../../browser/lib/ui.js';
 import { ActionButtons } from '../components/actions.js';
-import { statusBadge } from '../components/basic.js';
-import { Text } from '../components/fields.js';
+import { statusBadge } from '../../browser/components/basic.js';
+import { Text } from '../../browser/components/fields.js';
 import { Card, Page, Pairs, UnloadedPage } from '../components/page.js';
 import { copyable, methodName, pageOfDocument, Principal, RecordCard, useOfOrder } from '../components/payments.js';
 import { OwedNotices, reversalAdvice, reversalTitle } from '../components/reversals.js';
@@ -42,7 +42,7 @@ export default function ReversalPage({ id }) {
   const refunds = useOfOrder('/refunds', data?.order_no) ?? [];
   if (!data) return html`<${UnloadedPage} back=${back} error=${error} />`;
 
-  /** @type {import('../types').Reversal} */
+  /** @type {import('../../browser/types').Reversal} */
   const reversal = data;
   const { review, amount, excess_minor, unsettled_minor } = reversal;
   const [tone, text] = reversalAdvice(reversal, refunds);

@@ -1,17 +1,17 @@
 // Disputes, and refunds that were made in a provider's dashboard.
 
-import { money } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
+import { money } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
 import { reversalStatuses } from '../lib/payments.js';
-import { href } from '../lib/router.js';
-import { html } from '../lib/ui.js';
-import { Time } from '../components/basic.js';
+import { href } from '../../browser/lib/router.js';
+import { html } from '../../browser/lib/ui.js';
+import { Time } from '../../browser/components/basic.js';
 import { Page } from '../components/page.js';
 import { methodName, moneyColumns } from '../components/payments.js';
 import { Empty } from '../components/state.js';
 import { DataTable } from '../components/table.js';
 
-/** @typedef {import('../types').Reversal} Reversal */
+/** @typedef {import('../../browser/types').Reversal} Reversal */
 
 export default function Reversals() {
   const amount = (/** @type {Reversal} */ one) => html`<b class="strong">${one.amount ? money(one.amount) : '–'}</b>`;

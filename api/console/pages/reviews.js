@@ -1,10 +1,10 @@
 // Buyers' reviews: staff read, publish, reject and answer them.
 
 import { send, useResource } from '../lib/api.js';
-import { t } from '../lib/i18n.js';
-import { href, route } from '../lib/router.js';
+import { t } from '../../browser/lib/i18n.js';
+import { href, route } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html, useState } from '../lib/ui.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { Button } from '../components/actions.js';
 import { useWrite } from '../components/edit.js';
 import { Export } from '../components/export.js';
@@ -14,7 +14,7 @@ import { DataTable } from '../components/table.js';
 import { ReviewEntry, publish } from './reviews/entry.js';
 import { RequestOffer, SETTINGS, SettingsDialog } from './reviews/settings.js';
 
-/** @typedef {import('../types').Review} Review */
+/** @typedef {import('../../browser/types').Review} Review */
 
 export default function Reviews() {
   const { data: settings } = useResource(may('settings:read') && SETTINGS);

@@ -1,14 +1,14 @@
 import { send, useResource } from '../lib/api.js';
 import { allCurrencies } from '../lib/currencies.js';
-import { home, zone } from '../lib/format.js';
-import { allLanguages, comma, shopLanguages, t } from '../lib/i18n.js';
-import { href } from '../lib/router.js';
+import { home, zone } from '../../browser/lib/format.js';
+import { allLanguages, comma, shopLanguages, t } from '../../browser/lib/i18n.js';
+import { href } from '../../browser/lib/router.js';
 import { may, session } from '../lib/session.js';
-import { html } from '../lib/ui.js';
-import { Time } from '../components/basic.js';
+import { html } from '../../browser/lib/ui.js';
+import { Time } from '../../browser/components/basic.js';
 import { withInputs } from '../components/declared.js';
 import { useEditor } from '../components/edit.js';
-import { Check } from '../components/fields.js';
+import { Check } from '../../browser/components/fields.js';
 import { Card, UnloadedCard } from '../components/page.js';
 import { SettingsPage } from './settings/frame.js';
 import { OrderNumbers } from './settings/order-numbers.js';
@@ -23,7 +23,7 @@ export default function Settings() {
 /** @param {string | null} [code] */
 const languageName = code => (code ? (shopLanguages[code] ?? code) : t('That of the country'));
 
-/** @param {{ settings: import('../types').Settings }} props */
+/** @param {{ settings: import('../../browser/types').Settings }} props */
 function General({ settings }) {
   const roundings = [
     ['HALF_UP', t('Up: 0.5 becomes 1')],

@@ -1,26 +1,26 @@
 // One parcel: where it is, what it contains, and its papers.
 
 import { useResource } from '../lib/api.js';
-import { ago } from '../lib/format.js';
-import { carrierOf, journeyOf, trackingStatuses } from '../lib/fulfilment.js';
-import { t } from '../lib/i18n.js';
-import { lineOf } from '../lib/orders.js';
+import { ago } from '../../browser/lib/format.js';
+import { carrierOf, journeyOf, trackingStatuses } from '../../browser/lib/fulfilment.js';
+import { t } from '../../browser/lib/i18n.js';
+import { lineOf } from '../../browser/lib/orders.js';
 import { may } from '../lib/session.js';
-import { html } from '../lib/ui.js';
+import { html } from '../../browser/lib/ui.js';
 import { ActionButtons, Button, usePost } from '../components/actions.js';
 import { AddressLines } from '../components/address.js';
 import { Annotation } from '../components/annotation.js';
-import { Copy, statusBadge, Time } from '../components/basic.js';
-import { Select, Text } from '../components/fields.js';
+import { Copy, statusBadge, Time } from '../../browser/components/basic.js';
+import { Select, Text } from '../../browser/components/fields.js';
 import { ItemLine } from '../components/item-line.js';
 import { locationName, useLocations } from '../components/locations.js';
 import { Card, Page, Pairs, UnloadedPage } from '../components/page.js';
 import { orderLink, Principal } from '../components/payments.js';
 import { parcelFields, PrintButtons } from '../components/shipping.js';
 import { Banner } from '../components/state.js';
-import { Timeline } from '../components/timeline.js';
+import { Timeline } from '../../browser/components/timeline.js';
 
-/** @typedef {import('../lib/fulfilment.js').Shipment} Shipment */
+/** @typedef {import('../../browser/lib/fulfilment.js').Shipment} Shipment */
 
 /** @param {{ id: string }} props */
 export default function ShipmentPage({ id }) {
@@ -146,7 +146,7 @@ function Tracking({ of: parcel }) {
   `;
 }
 
-/** @param {import('../types').ReplacedWaybill} waybill */
+/** @param {import('../../browser/types').ReplacedWaybill} waybill */
 function ReplacedWaybill({ tracking_no: no, status, last_error }) {
   const text = {
     CANCELLING: t('The replaced waybill {no} will be cancelled within 30 minutes, unless a parcel gets its number.', { no }),

@@ -1,14 +1,14 @@
 // Orders that wait for parcels, the oldest first: all of them, or the late ones.
 
-import { now } from '../lib/format.js';
-import { contentsOf } from '../lib/fulfilment.js';
-import { t } from '../lib/i18n.js';
-import { hasRecipient } from '../lib/orders.js';
-import { href, route } from '../lib/router.js';
+import { now } from '../../browser/lib/format.js';
+import { contentsOf } from '../../browser/lib/fulfilment.js';
+import { t } from '../../browser/lib/i18n.js';
+import { hasRecipient } from '../../browser/lib/orders.js';
+import { href, route } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html, useState } from '../lib/ui.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { Button } from '../components/actions.js';
-import { OrderNo, Time } from '../components/basic.js';
+import { OrderNo, Time } from '../../browser/components/basic.js';
 import { locationFilters, locationName, useLocations } from '../components/locations.js';
 import { NoteMark, PrintButtons } from '../components/shipping.js';
 import { Empty } from '../components/state.js';

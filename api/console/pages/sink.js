@@ -1,11 +1,11 @@
 // One sink: its target, how far it is behind, and why it fails.
 
 import { useRefreshEvery } from '../lib/api.js';
-import { number, time } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { html, useState } from '../lib/ui.js';
+import { number, time } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { ActionButtons } from '../components/actions.js';
-import { Time } from '../components/basic.js';
+import { Time } from '../../browser/components/basic.js';
 import { Index } from '../components/log-entry.js';
 import { Card, Page, Pairs, UnloadedPage } from '../components/page.js';
 import { Banner } from '../components/state.js';
@@ -25,7 +25,7 @@ import {
 } from './sinks/status.js';
 import { accessPairs, deleteAction, pauseAction, resumeAction, typesPair, useKept } from './webhooks/receiver.js';
 
-/** @typedef {import('../types').Sink} Sink */
+/** @typedef {import('../../browser/types').Sink} Sink */
 
 /** @param {Sink} sink @param {() => void} onConnect @returns {import('../components/actions.js').Action[]} */
 const actionsOf = (sink, onConnect) => [
@@ -60,7 +60,7 @@ function Trouble({ sink }) {
   return isFailing(sink) && html`<${Banner} tone="warn" text=${text} detail=${errorText(sink.progress)} />`;
 }
 
-/** @param {{ sink: Sink, progress: import('../types').SinkProgress }} props */
+/** @param {{ sink: Sink, progress: import('../../browser/types').SinkProgress }} props */
 const Progress = ({ sink, progress }) => html`
   <${Card} title=${t('Progress')} foot=${t('Counts, times and errors begin again when another node becomes the leader.')}>
     <${Pairs}

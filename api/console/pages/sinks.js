@@ -1,10 +1,10 @@
 // The brokers and buckets to which the shop sends events, and how far each is behind.
 
 import { useRefreshEvery } from '../lib/api.js';
-import { t } from '../lib/i18n.js';
-import { go, href } from '../lib/router.js';
+import { t } from '../../browser/lib/i18n.js';
+import { go, href } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html, useState } from '../lib/ui.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { Button } from '../components/actions.js';
 import { Page } from '../components/page.js';
 import { Empty } from '../components/state.js';
@@ -14,7 +14,7 @@ import { SinkDialog } from './sinks/form.js';
 import { addressOf, lagText, serviceOf, services, sinkBadge } from './sinks/status.js';
 import { typesColumn } from './webhooks/status.js';
 
-/** @typedef {import('../types').Sink} Sink */
+/** @typedef {import('../../browser/types').Sink} Sink */
 
 /** @returns {import('../components/table.js').Column[]} */
 const columns = () => [

@@ -1,17 +1,17 @@
 // Stock and price of one SKU. Its movements add up to the units on hand, and the page shows the sum.
 
 import { useResource } from '../lib/api.js';
-import { clock, money, number } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { href } from '../lib/router.js';
+import { clock, money, number } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { href } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html, useState } from '../lib/ui.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { Button } from '../components/actions.js';
 import { Annotation } from '../components/annotation.js';
-import { Badge } from '../components/basic.js';
+import { Badge } from '../../browser/components/basic.js';
 import { Chart, Legend } from '../components/chart.js';
 import { useEditor } from '../components/edit.js';
-import { Amount, Check, Text } from '../components/fields.js';
+import { Amount, Check, Text } from '../../browser/components/fields.js';
 import { locationName, useLocations } from '../components/locations.js';
 import { Card, Page, UnloadedCard } from '../components/page.js';
 import { useSkus } from '../components/skus.js';
@@ -26,7 +26,7 @@ import { Safety } from './sku/safety.js';
 import { levelTone, stockAt, UnitsTable } from './stock/levels.js';
 import { NewTransfer } from './stock/new-transfer.js';
 
-/** @typedef {import('../types').Movement} Movement */
+/** @typedef {import('../../browser/types').Movement} Movement */
 
 /** Movements that the chart covers. */
 const RECENT = 200;
@@ -114,7 +114,7 @@ export default function SkuPage({ id }) {
   `;
 }
 
-/** @param {{ of: import('../types').Stock, isCounted: boolean }} props */
+/** @param {{ of: import('../../browser/types').Stock, isCounted: boolean }} props */
 const Levels = ({ of: { on_hand, reserved, available }, isCounted }) => html`
   <section class="card sku-head">
     <dl class="levels">
@@ -140,7 +140,7 @@ const Levels = ({ of: { on_hand, reserved, available }, isCounted }) => html`
   </section>
 `;
 
-/** Hidden if it would only repeat the totals. @param {{ sku: string, stock: import('../types').Stock }} props */
+/** Hidden if it would only repeat the totals. @param {{ sku: string, stock: import('../../browser/types').Stock }} props */
 function Locations({ sku, stock }) {
   const names = useLocations();
   const { locations = [], in_transit } = stock;
@@ -204,7 +204,7 @@ function History({ rows }) {
   `;
 }
 
-/** Name, price and whether the SKU is for sale. @param {{ sku: import('../types').Sku }} props */
+/** Name, price and whether the SKU is for sale. @param {{ sku: import('../../browser/types').Sku }} props */
 function Terms({ sku }) {
   const editor = useEditor(sku, {
     path: `/skus/${sku.id}`,

@@ -1,15 +1,15 @@
 // People who may sign in, and keys for programs.
 
 import { get, refresh, send, useList, useResource } from '../lib/api.js';
-import { fromShopTime } from '../lib/format.js';
-import { comma, t } from '../lib/i18n.js';
+import { fromShopTime } from '../../browser/lib/format.js';
+import { comma, t } from '../../browser/lib/i18n.js';
 import { isInUse } from '../lib/places.js';
 import { may, session } from '../lib/session.js';
-import { html, useState } from '../lib/ui.js';
-import { Badge, Icon, Time } from '../components/basic.js';
+import { html, useState } from '../../browser/lib/ui.js';
+import { Badge, Icon, Time } from '../../browser/components/basic.js';
 import { FormDialog } from '../components/dialog-form.js';
 import { tidy, useWrite } from '../components/edit.js';
-import { Check, Select, Text } from '../components/fields.js';
+import { Check, Select, Text } from '../../browser/components/fields.js';
 import { ActionDialog, Confirm, Item, Menu } from '../components/overlay.js';
 import { Card, Page } from '../components/page.js';
 import { Secret } from '../components/secret.js';
@@ -19,9 +19,9 @@ import { permissionName } from './staff/permissions.js';
 import { isComplete, SCOPED_PERMISSIONS, ScopeField, ScopeLine } from './staff/report-scope.js';
 import { ResetCustomers } from './staff/reset-customers.js';
 
-/** @typedef {import('../types').Staff} Staff */
-/** @typedef {import('../types').ApiKey} ApiKey */
-/** @typedef {import('../types').ChangedStaff} ChangedStaff */
+/** @typedef {import('../../browser/types').Staff} Staff */
+/** @typedef {import('../../browser/types').ApiKey} ApiKey */
+/** @typedef {import('../../browser/types').ChangedStaff} ChangedStaff */
 
 const roles = () =>
   /** @type {Record<string, [name: string, can: string]>} */ ({
@@ -191,7 +191,7 @@ function EditPerson({ old, onSecret, onChanged, onClose }) {
   const [values, setValues] = useState({ name: old?.name ?? '', email: old?.email ?? '', role: old?.role ?? 'SUPPORT' });
   const [limit, setLimit] = useState(old?.report_scope ?? null);
   const scope = values.role === 'ANALYST' ? limit : null;
-  /** @type {import('../types').SetupStep[]} */
+  /** @type {import('../../browser/types').SetupStep[]} */
   const steps = useResource(!old && '/setup/checklist').data?.steps ?? [];
   const lacksMail = steps.some(step => ['MAIL_CHANNEL', 'PUBLIC_URL'].includes(step.code) && !step.is_done);
   const [choice, setInvite] = useState(/** @type {boolean | undefined} */ (undefined));
@@ -350,7 +350,7 @@ function NewKey({ onSecret, onClose }) {
   const [name, setName] = useState('');
   const [chosen, setChosen] = useState(/** @type {string[]} */ ([]));
   const [until, setUntil] = useState('');
-  const [limit, setLimit] = useState(/** @type {import('../types').ReportScope | null} */ (null));
+  const [limit, setLimit] = useState(/** @type {import('../../browser/types').ReportScope | null} */ (null));
   const scope = chosen.includes('reports:read') ? limit : null;
   const isAllowed = (/** @type {string} */ permission) => !scope || SCOPED_PERMISSIONS.includes(permission);
   const permissions = chosen.filter(isAllowed);

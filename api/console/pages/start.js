@@ -1,14 +1,14 @@
 // The open steps of the checklist in one form. A part that fails does not hold back the others.
 
-import { t } from '../lib/i18n.js';
+import { t } from '../../browser/lib/i18n.js';
 import { useOpening } from '../lib/opening.js';
-import { beforeLeaving, go, href } from '../lib/router.js';
-import { html, useEffect, useState } from '../lib/ui.js';
+import { beforeLeaving, go, href } from '../../browser/lib/router.js';
+import { html, useEffect, useState } from '../../browser/lib/ui.js';
 import { tidy, useWrite } from '../components/edit.js';
 import { bind, useGuard } from '../components/form.js';
 import { Card, Page, UnloadedCard } from '../components/page.js';
 import { Banner, Reason } from '../components/state.js';
-import { toast } from '../components/toast.js';
+import { toast } from '../../browser/components/toast.js';
 import { failureText } from './notifications/words.js';
 import { openIfReady, readParts } from './start/parts.js';
 

@@ -1,15 +1,15 @@
 import { send, useResource } from '../lib/api.js';
-import { number } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { href, route } from '../lib/router.js';
+import { number } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { href, route } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html, useState } from '../lib/ui.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { AsOf, PastBanner } from '../components/as-of.js';
-import { Icon, Money, Time } from '../components/basic.js';
+import { Icon, Money, Time } from '../../browser/components/basic.js';
 import { useWrite } from '../components/edit.js';
 import { Export, pageFilters } from '../components/export.js';
 import { Finder } from '../components/finder.js';
-import { Text } from '../components/fields.js';
+import { Text } from '../../browser/components/fields.js';
 import { LocationField, locationFilters, useLocationOfWrite, useLocations } from '../components/locations.js';
 import { ActionDialog } from '../components/overlay.js';
 import { Empty } from '../components/state.js';
@@ -18,7 +18,7 @@ import { StockPage } from './stock/frame.js';
 import { levelTone, skuColumns, stockAt, stockedAt, unitsOrDash } from './stock/levels.js';
 import { NewTransfer } from './stock/new-transfer.js';
 
-/** @typedef {import('../types').StockLevel} StockLevel */
+/** @typedef {import('../../browser/types').StockLevel} StockLevel */
 
 export default function Stock() {
   const { data: tasks } = useResource(may('orders:read') && '/reports/tasks');

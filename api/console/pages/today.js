@@ -1,12 +1,12 @@
 // The figures of the shop's day, and open tasks.
 
 import { useRefreshEvery, useResource } from '../lib/api.js';
-import { money, now, time } from '../lib/format.js';
-import { lang, loadWords, t } from '../lib/i18n.js';
-import { href, route } from '../lib/router.js';
+import { money, now, time } from '../../browser/lib/format.js';
+import { lang, loadWords, t } from '../../browser/lib/i18n.js';
+import { href, route } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html, useEffect, useMemo, useState } from '../lib/ui.js';
-import { Icon, Money, OrderNo, Time } from '../components/basic.js';
+import { html, useEffect, useMemo, useState } from '../../browser/lib/ui.js';
+import { Icon, Money, OrderNo, Time } from '../../browser/components/basic.js';
 import { Bars } from '../components/chart.js';
 import { Card, Page, Pairs, UnloadedCard } from '../components/page.js';
 import { Empty, Fault, Loading } from '../components/state.js';
@@ -33,7 +33,7 @@ export default function Today() {
   const { data, error } = useResource('/reports/live');
   const { data: tasks } = useResource('/reports/tasks');
   const drops = useResource('/reports/drops', { open: 1 }).data?.data;
-  const live = /** @type {import('../types').LiveSales | undefined} */ (data);
+  const live = /** @type {import('../../browser/types').LiveSales | undefined} */ (data);
   const day = live?.today;
   // Visits and the passing of time cause no hint.
   useRefreshEvery(isIncomplete(live) ? 2_000 : 60_000);
@@ -82,7 +82,7 @@ export default function Today() {
   `;
 }
 
-/** Divides today's net sales by variant. @param {{ day?: import('../types').SalesToday }} props */
+/** Divides today's net sales by variant. @param {{ day?: import('../../browser/types').SalesToday }} props */
 function BestSellers({ day }) {
   const total = chosenTotal(day);
   const orders = total?.figures.orders ?? 0;
@@ -91,7 +91,7 @@ function BestSellers({ day }) {
   const cell = useMemo(() => total?.cell, [state, total?.currency]);
   const query = { cell, level: 'sku', metrics: 'units,net_sales', limit: BEST_SELLERS + 1 };
   const { data, error } = useResource(orders > 0 && '/reports/drill', query);
-  /** @type {import('../types').SalesRow[] | undefined} */
+  /** @type {import('../../browser/types').SalesRow[] | undefined} */
   const rows = total && !orders ? [] : data?.rows;
   const best = rows?.flatMap(({ keys: [{ name }], figures: { units, net_sales }, cell: own }) =>
     units && net_sales
@@ -137,7 +137,7 @@ function Beginning() {
   const isUnused = isNew && setup?.set_up_at === null;
   const isEmpty = useResource(isUnused && '/products', { limit: 1 }).data?.data.length === 0 && isUnused;
   const hasList = !!setup && (isNew || !!setup.set_up_at || !!route.value.query.checklist);
-  const hasOffer = !!setup?.protections.some((/** @type {import('../types').Protection} */ one) => one.is_offered);
+  const hasOffer = !!setup?.protections.some((/** @type {import('../../browser/types').Protection} */ one) => one.is_offered);
   const protections = useLater(hasOffer || !!route.value.query.checklist, () => import('./today/protections.js'));
   const checklist = useLater(hasList, () => import('./today/checklist.js'));
   const isAtRisk = useResource(may('cluster:read') && '/cluster/reachability').data?.problems.length > 0;
@@ -176,7 +176,7 @@ function Latest() {
       ${data ? html`
         <table class="table" data-plain>
           <tbody>
-            ${data.data.map((/** @type {import('../types').Order} */ order) => html`
+            ${data.data.map((/** @type {import('../../browser/types').Order} */ order) => html`
               <tr key=${order.order_no}>
                 <td class="tight">
                   <a class="row" href=${href(`/orders/${order.order_no}`)}>

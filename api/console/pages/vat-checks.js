@@ -1,15 +1,15 @@
 // The orders about whose VAT id staff must decide.
 
 import { useList } from '../lib/api.js';
-import { t } from '../lib/i18n.js';
-import { href } from '../lib/router.js';
-import { html } from '../lib/ui.js';
-import { OrderNo, Time } from '../components/basic.js';
+import { t } from '../../browser/lib/i18n.js';
+import { href } from '../../browser/lib/router.js';
+import { html } from '../../browser/lib/ui.js';
+import { OrderNo, Time } from '../../browser/components/basic.js';
 import { Card, Page, UnloadedCard } from '../components/page.js';
 import { Empty } from '../components/state.js';
 import { vatResultText } from './order/vat-check.js';
 
-/** @param {import('../types').VatCheck} check */
+/** @param {import('../../browser/types').VatCheck} check */
 function row({ id, order_id, result, checked_at, confirmed_by_hand, follow_up, country }) {
   const no = order_id?.replace('ord_', '');
   return html`

@@ -1,22 +1,22 @@
 // Credits to wallets that need approval. They are requested on the page of their customer.
 
 import { send } from '../lib/api.js';
-import { money } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { href } from '../lib/router.js';
+import { money } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { href } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html, useState } from '../lib/ui.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { Button } from '../components/actions.js';
 import { RefundTabs, useNeedsOther } from '../components/approval.js';
-import { statusBadge, Time } from '../components/basic.js';
+import { statusBadge, Time } from '../../browser/components/basic.js';
 import { FormDialog } from '../components/dialog-form.js';
-import { Text } from '../components/fields.js';
+import { Text } from '../../browser/components/fields.js';
 import { Page, Pairs } from '../components/page.js';
 import { Principal } from '../components/payments.js';
 import { Empty } from '../components/state.js';
 import { DataTable } from '../components/table.js';
 
-/** @typedef {import('../types').WalletCredit | import('../types').BalanceAdjustment} Credit */
+/** @typedef {import('../../browser/types').WalletCredit | import('../../browser/types').BalanceAdjustment} Credit */
 /** @typedef {{ label: string, cell: (credit: any) => any }} Holder */
 /** @typedef {{ credit: Credit, step: 'approve' | 'reject' }} Review */
 

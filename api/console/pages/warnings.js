@@ -2,14 +2,14 @@
 // where it is corrected.
 
 import { useResource } from '../lib/api.js';
-import { t } from '../lib/i18n.js';
-import { href } from '../lib/router.js';
-import { html } from '../lib/ui.js';
+import { t } from '../../browser/lib/i18n.js';
+import { href } from '../../browser/lib/router.js';
+import { html } from '../../browser/lib/ui.js';
 import { warningText } from '../lib/warnings.js';
 import { Card, Page, UnloadedCard } from '../components/page.js';
 import { Empty } from '../components/state.js';
 
-/** @typedef {import('../types').ListedWarning} Warning */
+/** @typedef {import('../../browser/types').ListedWarning} Warning */
 
 /** The name and the page of each resource. A path that ends in a slash takes the id. @returns {Record<string, [string, string]>} */
 const resources = () => ({

@@ -1,12 +1,12 @@
 // One webhook: its state, what was sent to it, and what could not be delivered.
 
 import { send, useRefreshEvery, useResource } from '../lib/api.js';
-import { ago, now, number, time } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { route } from '../lib/router.js';
-import { html, useState } from '../lib/ui.js';
+import { ago, now, number, time } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { route } from '../../browser/lib/router.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { ActionButtons } from '../components/actions.js';
-import { Time } from '../components/basic.js';
+import { Time } from '../../browser/components/basic.js';
 import { Index } from '../components/log-entry.js';
 import { useWrite } from '../components/edit.js';
 import { Card, Page, Pairs, Tabs, UnloadedPage } from '../components/page.js';
@@ -18,8 +18,8 @@ import { accessPairs, confirmed, deleteAction, pauseAction, resumeAction, typesP
 import { faultOf, titleOf, webhookBadge } from './webhooks/status.js';
 
 /**
- * @typedef {import('../types').Webhook} Webhook
- * @typedef {import('../types').WebhookAttempt} Attempt
+ * @typedef {import('../../browser/types').Webhook} Webhook
+ * @typedef {import('../../browser/types').WebhookAttempt} Attempt
  */
 
 /** Reasons for which the shop sends no test either. */

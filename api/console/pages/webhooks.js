@@ -1,12 +1,12 @@
 // The servers to which the shop sends events, and whether they accept them.
 
 import { useRefreshEvery, useResource } from '../lib/api.js';
-import { t } from '../lib/i18n.js';
-import { go, href } from '../lib/router.js';
+import { t } from '../../browser/lib/i18n.js';
+import { go, href } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
-import { html, useState } from '../lib/ui.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { Button } from '../components/actions.js';
-import { Time } from '../components/basic.js';
+import { Time } from '../../browser/components/basic.js';
 import { Page } from '../components/page.js';
 import { Empty, Ghost } from '../components/state.js';
 import { DataTable } from '../components/table.js';
@@ -14,7 +14,7 @@ import { WebhookDialog, WebhookSecret } from './webhooks/form.js';
 import { Guide } from './webhooks/guide.js';
 import { resultBadge, titleOf, typesColumn, webhookBadge } from './webhooks/status.js';
 
-/** @typedef {import('../types').Webhook} Webhook */
+/** @typedef {import('../../browser/types').Webhook} Webhook */
 
 /** @param {{ id: string }} props */
 function Health({ id }) {

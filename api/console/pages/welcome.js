@@ -2,14 +2,14 @@
 
 import { useResource } from '../lib/api.js';
 import { allCurrencies, CURRENCY_OF } from '../lib/currencies.js';
-import { digits, time } from '../lib/format.js';
-import { shopLanguages, t } from '../lib/i18n.js';
-import { countries, regionsOf } from '../lib/regions.js';
-import { html, useEffect, useRef, useState } from '../lib/ui.js';
-import { Icon } from '../components/basic.js';
+import { digits, time } from '../../browser/lib/format.js';
+import { shopLanguages, t } from '../../browser/lib/i18n.js';
+import { countries, regionsOf } from '../../browser/lib/regions.js';
+import { html, useEffect, useRef, useState } from '../../browser/lib/ui.js';
+import { Icon } from '../../browser/components/basic.js';
 import { paymentMethods } from '../components/choices.js';
 import { tidy, useWrite } from '../components/edit.js';
-import { Check, Select, Text } from '../components/fields.js';
+import { Check, Select, Text } from '../../browser/components/fields.js';
 import { bind } from '../components/form.js';
 import { Minor, Optional, Percent } from '../components/inputs.js';
 import { Card, UnloadedCard } from '../components/page.js';
@@ -18,7 +18,7 @@ import { Reason } from '../components/state.js';
 import { CountryNotes } from './settings/country-notes.js';
 import { likelyCountry, likelyZone, ownAddress, setUp, zoneOptions } from './today/setup.js';
 
-/** @typedef {import('../types').SetupProposal} Proposal */
+/** @typedef {import('../../browser/types').SetupProposal} Proposal */
 /** @typedef {{ field: import('../components/form.js').Binder, values: any, proposal: Proposal }} LineProps */
 
 /** @param {Proposal} proposal */

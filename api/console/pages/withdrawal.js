@@ -1,14 +1,14 @@
 // One withdrawal, with what a reviewer needs to decide, and what the payer needs to send the money.
 
 import { useResource } from '../lib/api.js';
-import { ago, major, money, time } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { href } from '../lib/router.js';
+import { ago, major, money, time } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { href } from '../../browser/lib/router.js';
 import { may, session } from '../lib/session.js';
-import { html } from '../lib/ui.js';
+import { html } from '../../browser/lib/ui.js';
 import { ActionButtons } from '../components/actions.js';
 import { useNeedsOther, useWorksAlone } from '../components/approval.js';
-import { Badge, Copy, Time } from '../components/basic.js';
+import { Badge, Copy, Time } from '../../browser/components/basic.js';
 import { logEntry } from '../components/log-entry.js';
 import { negative } from '../components/bill.js';
 import { Card, Page, Pairs, UnloadedCard, UnloadedPage } from '../components/page.js';
@@ -19,7 +19,7 @@ import { PayoutGuard, useIsHeld } from './withdrawals/frame.js';
 import { Origins } from './withdrawals/origins.js';
 import { ChangedPayee, steps } from './withdrawals/steps.js';
 
-/** @typedef {import('../types').Withdrawal} Withdrawal */
+/** @typedef {import('../../browser/types').Withdrawal} Withdrawal */
 
 /** Number of the agent's latest withdrawals that are read for comparison. */
 const OTHERS_MAX = 6;
@@ -129,7 +129,7 @@ function Standing({ of: withdrawal }) {
   const { currency } = withdrawal.amount;
   const { data, error } = useResource(`/agents/${withdrawal.agent_id}/balance`, { currency });
   if (!data) return html`<${UnloadedCard} error=${error} />`;
-  /** @type {import('../types').AgentBalance} */
+  /** @type {import('../../browser/types').AgentBalance} */
   const { available, withdrawing, frozen, owed, totals } = data;
   const total = (/** @type {string} */ label, /** @type {number} */ amount) =>
     amount !== 0 && [label, money({ amount, currency })];

@@ -1,11 +1,11 @@
 // The withdrawals of all agents. Its queues show the oldest first.
 
 import { useResource } from '../lib/api.js';
-import { money } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
-import { href, route } from '../lib/router.js';
-import { html } from '../lib/ui.js';
-import { Badge, Money, Time } from '../components/basic.js';
+import { money } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { href, route } from '../../browser/lib/router.js';
+import { html } from '../../browser/lib/ui.js';
+import { Badge, Money, Time } from '../../browser/components/basic.js';
 import { Page } from '../components/page.js';
 import { Empty } from '../components/state.js';
 import { DataTable } from '../components/table.js';
@@ -13,7 +13,7 @@ import { useAgentFilter } from './agents/agent-filter.js';
 import { payoutChannel, withdrawalBadge } from './agents/money-words.js';
 import { PayoutGuard, WithdrawalTabs } from './withdrawals/frame.js';
 
-/** @typedef {import('../types').Withdrawal} Withdrawal */
+/** @typedef {import('../../browser/types').Withdrawal} Withdrawal */
 
 const CHANNELS = ['wallet', 'bank_transfer', 'alipay', 'wechat'];
 

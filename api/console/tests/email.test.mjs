@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { domainToASCII } from 'node:url';
-import { readableEmail } from '../lib/email.js';
+import { readableEmail } from '../../browser/lib/email.js';
 
 // shopware/shopware#5604, RainLoop/rainloop-webmail#1175, mailcow/mailcow-dockerized#1142
 test('an international domain is shown in its own letters', () => {

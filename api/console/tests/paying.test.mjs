@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { shortNumber } from '../lib/orders.js';
+import { shortNumber } from '../../browser/lib/orders.js';
 import { PHONE, assertAccessible, dialog, open, page, signIn, visit } from './browser.mjs';
 import { beginToBuy, button, expectFailures, orderPath, press, product, see, unique } from './buyer.mjs';
 import { api, home, signInApi } from './shop.mjs';

@@ -5,7 +5,7 @@
 import { parse } from '@babel/parser';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { format } from 'prettier';
-import { root, sourcesIn } from './sources.mjs';
+import { isVendored, root, sourcesIn } from './sources.mjs';
 
 const options = { printWidth: 130, singleQuote: true, arrowParens: 'avoid', bracketSameLine: true };
 /** Precedes a component that JSX would take for an element, because it begins in lower case. */
@@ -175,8 +175,9 @@ const files = process.argv.slice(2).length
   ? process.argv.slice(2)
   : [
       'app.js',
-      'boot.js',
       'eslint.config.js',
+      '../sdk/schema-types.mjs',
+      ...sourcesIn('../browser').filter(file => !isVendored(file)),
       ...sourcesIn('lib', 'components', 'pages', 'style', 'tools', 'tests', '../storefront', '../reference'),
     ];
 for (const file of files) {

@@ -1,5 +1,5 @@
 // Updates the modulepreload links in index.html, so that the browser fetches all modules of the frame in
-// parallel. Run it after adding or removing a file in lib/, components/ or vendor/.
+// parallel. Run it after adding or removing a file in lib/, components/ or ../browser/.
 //
 //   node tools/preload.mjs
 
@@ -8,6 +8,7 @@ import { root, withImports } from './sources.mjs';
 
 const links = withImports('app.js')
   .slice(1)
+  .map(path => path.replace('../browser/', ''))
   .sort()
   .map(path => `  <link rel="modulepreload" href="${path}">\n`)
   .join('');

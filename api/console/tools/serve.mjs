@@ -4,6 +4,7 @@
 //
 //   AGORA=http://127.0.0.1:8081 npm start        then open http://127.0.0.1:8090/console/
 
+import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { createServer, request as send } from 'node:http';
 import { connect } from 'node:net';
@@ -33,6 +34,15 @@ async function withLocalTexts(tag, area) {
   return JSON.stringify({ language, texts: { ...texts, ...readTexts('en', area), ...readTexts(tag, area) } });
 }
 
+/** Returns the file that a node has embedded for an address. @param {string} base @param {string} name */
+function sourceOf(base, name) {
+  const [, owner, module] = /^[\da-f]{16}\/(storefront|console)\/(.*)$/.exec(name) ?? [];
+  const folder = owner ?? { console: 'console', assets: 'storefront', 'api-docs': 'reference' }[base];
+  const path = module ?? (name || 'index.html');
+  const own = join(root, '..', folder, path);
+  return existsSync(own) ? own : join(root, '../browser', path);
+}
+
 const server = createServer(async (request, reply) => {
   const path = normalize(decodeURIComponent(new URL(request.url ?? '/', 'http://local').pathname));
   const [, base, name] = /^\/(console|assets|api-docs(?=\/page\/))\/(.*)$/.exec(path) ?? [];
@@ -52,11 +62,7 @@ const server = createServer(async (request, reply) => {
     forwarded.on('error', error => reply.writeHead(502).end(`${AGORA} does not answer: ${error.message}\n`));
     return request.pipe(forwarded);
   }
-  // The storefront has files of its own, and shares some with the console.
-  const isOfStorefront = base === 'assets' && !/^(style|vendor)\//.test(name);
-  const folder = isOfStorefront ? '../storefront' : base === 'api-docs' ? '../reference' : '';
-  const [, versioned] = /^[\da-f]{16}\/((?:storefront|console)\/.*)$/.exec(name) ?? [];
-  const file = versioned ? join(root, '..', versioned) : join(root, folder, name || 'index.html');
+  const file = sourceOf(base, name);
   const type = types[/** @type {keyof types} */ (extname(file))];
   const body = type && (await readFile(file).catch(() => undefined));
   if (!body) return reply.writeHead(404).end();
@@ -67,7 +73,8 @@ const server = createServer(async (request, reply) => {
     'X-Content-Type-Options': 'nosniff',
     'Referrer-Policy': 'same-origin',
   });
-  reply.end(body);
+  // A node serves the shared files among those of the console.
+  reply.end(file.endsWith('.js') ? String(body).replaceAll('../browser/', '../console/') : body);
 });
 server.on('upgrade', (request, browser) => {
   const { hostname, port } = new URL(AGORA);

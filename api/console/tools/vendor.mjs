@@ -1,4 +1,4 @@
-// Copies third-party code into vendor/, where the browser can load it without a build step. Imports
+// Copies third-party code into api/browser/vendor/, where the browser can load it without a build step. Imports
 // become relative, since an import map would be an inline script, which the content policy forbids.
 //
 //   npm install && npm run vendor
@@ -7,7 +7,7 @@ import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { areaList } from '@vant/area-data';
 
 const from = new URL('../node_modules/', import.meta.url);
-const to = new URL('../vendor/', import.meta.url);
+const to = new URL('../../browser/vendor/', import.meta.url);
 mkdirSync(new URL('licences/', to), { recursive: true });
 
 const read = path => readFileSync(new URL(path, from), 'utf8');

@@ -4,7 +4,7 @@
 //   node tools/words.mjs
 
 import { readdirSync, readFileSync } from 'node:fs';
-import { catalogue, readTexts, root, sourcesIn, withImports } from './sources.mjs';
+import { catalogue, isVendored, readTexts, root, sourcesIn, withImports } from './sources.mjs';
 
 /** Texts of the frame whose keys are computed. */
 const COMPUTED = ['System default', 'Light', 'Dark', ...['min', 'h', 'd'].flatMap(unit => [`{n} ${unit} ago`, `in {n} ${unit}`])];
@@ -12,7 +12,7 @@ const COMPUTED = ['System default', 'Light', 'Dark', ...['min', 'h', 'd'].flatMa
 /** Returns the texts of some files, each with a file that uses it. @param {string[]} files */
 function textsOf(files) {
   const used = new Map(files.includes('app.js') ? COMPUTED.map(text => [text, 'computed']) : []);
-  for (const file of files.filter(name => !name.startsWith('vendor/'))) {
+  for (const file of files.filter(name => !isVendored(name))) {
     const source = readFileSync(new URL(file, root), 'utf8').replace(/^\s*(\/\/|\*).*/gm, '');
     for (const [, , text] of source.matchAll(/\bt\(\s*(['"])((?:\\.|(?!\1).)*)\1/g)) used.set(text.replaceAll("\\'", "'"), file);
     // Texts in lookup tables, which are translated where they are displayed.
@@ -24,7 +24,7 @@ function textsOf(files) {
   return used;
 }
 
-/** Texts that buyers see in the console's components. */
+/** Texts that buyers see in the shared components. */
 const OF_COMPONENTS = ['Decrease', 'Increase', 'Enter an amount such as 12.50', '{currency} allows up to {n} decimals'];
 
 const read = (/** @type {string} */ file) => readFileSync(new URL(file, root), 'utf8');
@@ -45,7 +45,7 @@ const namedIn = area => Object.entries(readTexts('en', area)).flatMap(([name, ke
 const literalsOf = (area, files) =>
   Object.keys(readTexts('zh-CN', area)).filter(key => files.some(file => read(file).includes(`"${key}"`)));
 
-const ofConsole = keysOf(['app.js', ...sourcesIn('lib', 'components', 'pages')]);
+const ofConsole = keysOf(['app.js', ...sourcesIn('lib', 'components', 'pages', '../browser')]);
 const early = keysOf(withImports('app.js', 'pages/login.js', 'pages/today.js'));
 const COUNTRY_FOLDER = '../subjects/pricing/countries/';
 const filesOfCountries = readdirSync(new URL(COUNTRY_FOLDER, root)).map(name => COUNTRY_FOLDER + name);
@@ -84,7 +84,7 @@ const needed = {
   ],
   reference: keysOf(sourcesIn('../reference/page')),
   storefront: [
-    ...keysOf([...sourcesIn('../storefront/buying'), 'lib/fulfilment.js', 'components/own-field.js']),
+    ...keysOf([...sourcesIn('../storefront/buying'), '../browser/lib/fulfilment.js', '../browser/components/own-field.js']),
     ...OF_COMPONENTS,
     ...matchesIn(rustIn('storefront/src'), /\.(?:say|fill)\(\s*"([^"]*)"/g),
     ...matchesIn(

@@ -1,10 +1,10 @@
 // The API reference: its frame, and the page for each address.
 
-import { Icon } from '../../console/components/basic.js';
-import { Toasts } from '../../console/components/toast.js';
-import { chooseLanguage, selectArea, t } from '../../console/lib/i18n.js';
-import { restoredScroll } from '../../console/lib/router.js';
-import { html, render, signal, useLayoutEffect, useState } from '../../console/lib/ui.js';
+import { Icon } from '../../browser/components/basic.js';
+import { Toasts } from '../../browser/components/toast.js';
+import { chooseLanguage, selectArea, t } from '../../browser/lib/i18n.js';
+import { restoredScroll } from '../../browser/lib/router.js';
+import { html, render, signal, useLayoutEffect, useState } from '../../browser/lib/ui.js';
 import { ErrorsPage } from './errors.js';
 import { EventTypePage, EventTypesPage } from './events.js';
 import { Navigation } from './navigation.js';

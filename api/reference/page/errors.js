@@ -1,7 +1,7 @@
 // The page of errors: their fields, what to do after each status, and all codes.
 
-import { t } from '../../console/lib/i18n.js';
-import { html } from '../../console/lib/ui.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html } from '../../browser/lib/ui.js';
 import { Fields } from './fields.js';
 import { Code, Inline } from './text.js';
 

@@ -1,7 +1,7 @@
 // The event types, and the data of each. Their schemas are loaded when they are shown.
 
-import { t } from '../../console/lib/i18n.js';
-import { html, useEffect, useState } from '../../console/lib/ui.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, useEffect, useState } from '../../browser/lib/ui.js';
 import { Fields } from './fields.js';
 import { load } from './reference.js';
 import { Inline } from './text.js';

@@ -1,8 +1,8 @@
 // The fields of a schema, and the parameters of an operation.
 
-import { Icon } from '../../console/components/basic.js';
-import { t } from '../../console/lib/i18n.js';
-import { html, useState } from '../../console/lib/ui.js';
+import { Icon } from '../../browser/components/basic.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { simplify } from './document.js';
 import { Inline } from './text.js';
 

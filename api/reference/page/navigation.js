@@ -1,8 +1,8 @@
 // The side bar: the search, and all operations by subject.
 
-import { Icon } from '../../console/components/basic.js';
-import { t } from '../../console/lib/i18n.js';
-import { html, useEffect, useMemo, useRef, useState } from '../../console/lib/ui.js';
+import { Icon } from '../../browser/components/basic.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, useEffect, useMemo, useRef, useState } from '../../browser/lib/ui.js';
 import { searchOf } from './search.js';
 import { Method } from './text.js';
 

@@ -1,8 +1,8 @@
 // The page of one operation: what it takes and returns, beside an example.
 
-import { Copy, Icon } from '../../console/components/basic.js';
-import { t } from '../../console/lib/i18n.js';
-import { html, signal, useMemo, useState } from '../../console/lib/ui.js';
+import { Copy, Icon } from '../../browser/components/basic.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, signal, useMemo, useState } from '../../browser/lib/ui.js';
 import { simplify } from './document.js';
 import { adviceFor } from './errors.js';
 import { Field, Fields } from './fields.js';

@@ -1,8 +1,8 @@
 // The first page, and the page of a resource.
 
-import { Icon } from '../../console/components/basic.js';
-import { t } from '../../console/lib/i18n.js';
-import { html } from '../../console/lib/ui.js';
+import { Icon } from '../../browser/components/basic.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html } from '../../browser/lib/ui.js';
 import { home } from './reference.js';
 import { snippets } from './request.js';
 import { Code, Inline, Method, Path, Prose } from './text.js';

@@ -1,7 +1,7 @@
 // Shows descriptions and code. Both are only ever rendered as text.
 
-import { Copy } from '../../console/components/basic.js';
-import { html } from '../../console/lib/ui.js';
+import { Copy } from '../../browser/components/basic.js';
+import { html } from '../../browser/lib/ui.js';
 
 /** Longer code is shown without colours, which would block the page. */
 const COLOURED_CHARS_MAX = 100_000;

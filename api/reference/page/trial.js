@@ -1,11 +1,11 @@
 // The dialog that sends a request to this node.
 
-import { Icon } from '../../console/components/basic.js';
-import { Dialog } from '../../console/components/dialog.js';
-import { Select, Text } from '../../console/components/fields.js';
-import { download, uuid } from '../../console/lib/browser.js';
-import { t } from '../../console/lib/i18n.js';
-import { html, signal, useEffect, useRef, useState } from '../../console/lib/ui.js';
+import { Icon } from '../../browser/components/basic.js';
+import { Dialog } from '../../browser/components/dialog.js';
+import { Select, Text } from '../../browser/components/fields.js';
+import { download, uuid } from '../../browser/lib/browser.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, signal, useEffect, useRef, useState } from '../../browser/lib/ui.js';
 import { simplify } from './document.js';
 import { exampleIds, realIds, withIds } from './ids.js';
 import { home } from './reference.js';

@@ -1,12 +1,12 @@
 // `/account`: level, wallet, orders, messages, coupons, addresses and password of a customer.
 
-import { Badge, Icon, Thumb } from '../../console/components/basic.js';
-import { Check, Text } from '../../console/components/fields.js';
-import { readableEmail } from '../../console/lib/email.js';
-import { money, time } from '../../console/lib/format.js';
-import { t } from '../../console/lib/i18n.js';
-import { shortNumber } from '../../console/lib/orders.js';
-import { html, useEffect, useState } from '../../console/lib/ui.js';
+import { Badge, Icon, Thumb } from '../../browser/components/basic.js';
+import { Check, Text } from '../../browser/components/fields.js';
+import { readableEmail } from '../../browser/lib/email.js';
+import { money, time } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { shortNumber } from '../../browser/lib/orders.js';
+import { html, useEffect, useState } from '../../browser/lib/ui.js';
 import { AddressBook } from './address-book.js';
 import { begin, customer, get, resume, send } from './api.js';
 import { cart, changeCart, loadCart } from './cart.js';

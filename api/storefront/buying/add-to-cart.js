@@ -1,8 +1,8 @@
 // Quantity and "Add to cart" on the page of a product.
 
-import { Stepper } from '../../console/components/fields.js';
-import { t } from '../../console/lib/i18n.js';
-import { html, useEffect, useRef, useState } from '../../console/lib/ui.js';
+import { Stepper } from '../../browser/components/fields.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, useEffect, useRef, useState } from '../../browser/lib/ui.js';
 import { addLine, addWithValues, cart, prepareToAdd } from './cart.js';
 import { useLineFields } from './entered-fields.js';
 import { Failure, Notice, link, starter, useAction } from './page.js';

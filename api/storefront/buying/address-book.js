@@ -1,8 +1,8 @@
 // The saved addresses of a customer.
 
-import { Badge } from '../../console/components/basic.js';
-import { t } from '../../console/lib/i18n.js';
-import { html, useState } from '../../console/lib/ui.js';
+import { Badge } from '../../browser/components/basic.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { Address, AddressEditor } from './address.js';
 import { get, ownContact, send } from './api.js';
 import { Failure, Loaded, useAction } from './page.js';

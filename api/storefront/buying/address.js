@@ -1,9 +1,9 @@
 // A postal address as fields and as text.
 
-import { Check, Select, Text } from '../../console/components/fields.js';
-import { isAtHome, t } from '../../console/lib/i18n.js';
-import { addressText, countries, formatOf, listedCode, placeName, regionsOf } from '../../console/lib/regions.js';
-import { html, useEffect, useState } from '../../console/lib/ui.js';
+import { Check, Select, Text } from '../../browser/components/fields.js';
+import { isAtHome, t } from '../../browser/lib/i18n.js';
+import { addressText, countries, formatOf, listedCode, placeName, regionsOf } from '../../browser/lib/regions.js';
+import { html, useEffect, useState } from '../../browser/lib/ui.js';
 import { EditForm, useForm } from './form.js';
 
 const FIELDS = ['name', 'company', 'phone', 'country', 'region', 'city', 'district', 'line1', 'line2', 'postal_code'];
@@ -126,7 +126,7 @@ function useChineseCities({ country, region }) {
   useEffect(() => {
     if (!isListed) return;
     // Without the file, the buyer types.
-    import('../../console/vendor/chinese-areas.js').then(file => setAreas(file.default)).catch(() => {});
+    import('../../browser/vendor/chinese-areas.js').then(file => setAreas(file.default)).catch(() => {});
   }, [isListed]);
 
   return new Map(Object.entries(areas[listedCode(region)] ?? {}));

@@ -1,11 +1,11 @@
 // An agent's commissions.
 
-import { Badge } from '../../console/components/basic.js';
-import { Select } from '../../console/components/fields.js';
-import { money, rateText } from '../../console/lib/format.js';
-import { t } from '../../console/lib/i18n.js';
-import { shortNumber } from '../../console/lib/orders.js';
-import { html, useState } from '../../console/lib/ui.js';
+import { Badge } from '../../browser/components/basic.js';
+import { Select } from '../../browser/components/fields.js';
+import { money, rateText } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { shortNumber } from '../../browser/lib/orders.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { dateText, levelText, Sums } from './agent-parts.js';
 import { Records } from './records.js';
 

@@ -1,9 +1,9 @@
 // The sales that an agent delivers from the agent's own stock.
 
-import { Badge } from '../../console/components/basic.js';
-import { Check, Stepper, Text } from '../../console/components/fields.js';
-import { t } from '../../console/lib/i18n.js';
-import { html, useState } from '../../console/lib/ui.js';
+import { Badge } from '../../browser/components/basic.js';
+import { Check, Stepper, Text } from '../../browser/components/fields.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { Address, AddressFields, addressIn } from './address.js';
 import { QUANTITY_MAX, dateText } from './agent-parts.js';
 import { get, send } from './api.js';

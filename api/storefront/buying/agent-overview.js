@@ -1,8 +1,8 @@
 // An agent's money, invitation and rates.
 
-import { money, rateText } from '../../console/lib/format.js';
-import { t } from '../../console/lib/i18n.js';
-import { html, useState } from '../../console/lib/ui.js';
+import { money, rateText } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { Debt, levelText, ProductFinder, Sums } from './agent-parts.js';
 import { get } from './api.js';
 import { CopyButton } from './copy-button.js';

@@ -1,10 +1,10 @@
 // What the tabs of the agents' portal have in common.
 
-import { Thumb } from '../../console/components/basic.js';
-import { Text } from '../../console/components/fields.js';
-import { money, time, zone } from '../../console/lib/format.js';
-import { t } from '../../console/lib/i18n.js';
-import { html, useEffect, useState } from '../../console/lib/ui.js';
+import { Thumb } from '../../browser/components/basic.js';
+import { Text } from '../../browser/components/fields.js';
+import { money, time, zone } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, useEffect, useState } from '../../browser/lib/ui.js';
 import { get } from './api.js';
 import { Loaded, Notice } from './page.js';
 import { Records } from './records.js';
@@ -14,7 +14,7 @@ const PAUSE_MS = 300;
 /** Maximum quantity of a line of a restock or a delivery. */
 export const QUANTITY_MAX = 99_999;
 
-/** @typedef {{ agent: import('../../console/types').Agent, currency: string, applications?: string }} TabProps */
+/** @typedef {{ agent: import('../../browser/types').Agent, currency: string, applications?: string }} TabProps */
 
 /** @param {string} at */
 export const dateText = (at, timeZone = zone.value) => time(at, { dateStyle: 'medium', timeStyle: 'short', timeZone });

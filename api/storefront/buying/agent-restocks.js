@@ -1,13 +1,13 @@
 // The orders with which an agent buys stock. Every price comes from the quote of a restock, because the
 // catalogue's may have promotions that a restock lacks, or lack the agent's tier.
 
-import { Badge } from '../../console/components/basic.js';
-import { Stepper, Text } from '../../console/components/fields.js';
-import { money } from '../../console/lib/format.js';
-import { t } from '../../console/lib/i18n.js';
-import { shortNumber } from '../../console/lib/orders.js';
-import { addressText } from '../../console/lib/regions.js';
-import { html, useEffect, useState } from '../../console/lib/ui.js';
+import { Badge } from '../../browser/components/basic.js';
+import { Stepper, Text } from '../../browser/components/fields.js';
+import { money } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { shortNumber } from '../../browser/lib/orders.js';
+import { addressText } from '../../browser/lib/regions.js';
+import { html, useEffect, useState } from '../../browser/lib/ui.js';
 import { AddressFields, addressIn, reopen } from './address.js';
 import { ProductFinder, QUANTITY_MAX, dateText, variantName } from './agent-parts.js';
 import { calculate, get, ownContact } from './api.js';

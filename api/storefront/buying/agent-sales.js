@@ -1,9 +1,9 @@
 // The sales of an agent's own buyers: by month, and the best products of a month.
 
-import { Select } from '../../console/components/fields.js';
-import { money, monthOptions, number } from '../../console/lib/format.js';
-import { t } from '../../console/lib/i18n.js';
-import { html, useState } from '../../console/lib/ui.js';
+import { Select } from '../../browser/components/fields.js';
+import { money, monthOptions, number } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { Sums } from './agent-parts.js';
 import { get } from './api.js';
 import { Loaded, Notice } from './page.js';

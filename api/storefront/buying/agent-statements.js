@@ -1,12 +1,12 @@
 // An agent's monthly statements. Their months and times are those of the shop's time zone.
 
-import { Icon } from '../../console/components/basic.js';
-import { Select } from '../../console/components/fields.js';
-import { download } from '../../console/lib/browser.js';
-import { money, monthOptions } from '../../console/lib/format.js';
-import { t } from '../../console/lib/i18n.js';
-import { shortNumber } from '../../console/lib/orders.js';
-import { html, useState } from '../../console/lib/ui.js';
+import { Icon } from '../../browser/components/basic.js';
+import { Select } from '../../browser/components/fields.js';
+import { download } from '../../browser/lib/browser.js';
+import { money, monthOptions } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { shortNumber } from '../../browser/lib/orders.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { Sums, dateText } from './agent-parts.js';
 import { get, getFile } from './api.js';
 import { Failure, Loaded, useAction } from './page.js';

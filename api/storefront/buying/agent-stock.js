@@ -1,9 +1,9 @@
 // An agent's own stock: its units, counts and movements, and the way to restocks and deliveries.
 
-import { Segments, Text } from '../../console/components/fields.js';
-import { number } from '../../console/lib/format.js';
-import { t } from '../../console/lib/i18n.js';
-import { html, useState } from '../../console/lib/ui.js';
+import { Segments, Text } from '../../browser/components/fields.js';
+import { number } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { Deliveries, NewDelivery } from './agent-deliveries.js';
 import { ProductFinder, dateText, variantName } from './agent-parts.js';
 import { NewRestock, Restocks } from './agent-restocks.js';

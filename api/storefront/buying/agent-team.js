@@ -1,9 +1,9 @@
 // An agent's team, down to the last level that the API shows, and the agent's buyers.
 
-import { Badge } from '../../console/components/basic.js';
-import { headcount, time } from '../../console/lib/format.js';
-import { t } from '../../console/lib/i18n.js';
-import { html, useState } from '../../console/lib/ui.js';
+import { Badge } from '../../browser/components/basic.js';
+import { headcount, time } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { Link, inviteUrl } from './agent-overview.js';
 import { Records } from './records.js';
 

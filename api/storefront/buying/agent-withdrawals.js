@@ -1,10 +1,10 @@
 // An agent's withdrawals: the request with its limits and fee, and what became of earlier ones.
 
-import { Badge } from '../../console/components/basic.js';
-import { Amount, Check, Text } from '../../console/components/fields.js';
-import { money, rateText } from '../../console/lib/format.js';
-import { t } from '../../console/lib/i18n.js';
-import { html, useEffect, useRef, useState } from '../../console/lib/ui.js';
+import { Badge } from '../../browser/components/basic.js';
+import { Amount, Check, Text } from '../../browser/components/fields.js';
+import { money, rateText } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, useEffect, useRef, useState } from '../../browser/lib/ui.js';
 import { dateText, Debt, Sums } from './agent-parts.js';
 import { get, ownContact, send } from './api.js';
 import { Choices } from './choices.js';

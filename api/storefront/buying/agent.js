@@ -1,10 +1,10 @@
 // `/agent`: the portal of an agent, or the application of a customer who is none.
 
-import { Badge } from '../../console/components/basic.js';
-import { Select, Text } from '../../console/components/fields.js';
-import { home } from '../../console/lib/format.js';
-import { t } from '../../console/lib/i18n.js';
-import { html, useState } from '../../console/lib/ui.js';
+import { Badge } from '../../browser/components/basic.js';
+import { Select, Text } from '../../browser/components/fields.js';
+import { home } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { Commissions } from './agent-commissions.js';
 import { Overview, Rates } from './agent-overview.js';
 import { Sales } from './agent-sales.js';
@@ -21,7 +21,7 @@ import { Settled } from './send-once.js';
 import { SignIn } from './sign-in.js';
 import { Tabs, useFragment } from './tabs.js';
 
-/** @typedef {import('../../console/types').Agent} Agent */
+/** @typedef {import('../../browser/types').Agent} Agent */
 
 /** @param {{ first?: Agent, applications?: string }} props `applications` is present if customers may apply. */
 function Application({ first, applications }) {

@@ -1,10 +1,10 @@
 // The only module that talks to the server, as a customer or with the token of a guest. A write is
 // sent again under the same idempotency key until its outcome is known.
 
-import { alone, uuid } from '../../console/lib/browser.js';
-import { setClock } from '../../console/lib/format.js';
-import { lang } from '../../console/lib/i18n.js';
-import { signal } from '../../console/lib/ui.js';
+import { alone, uuid } from '../../browser/lib/browser.js';
+import { setClock } from '../../browser/lib/format.js';
+import { lang } from '../../browser/lib/i18n.js';
+import { signal } from '../../browser/lib/ui.js';
 import { memory } from './memory.js';
 
 /** Attempts before the buyer is asked to try again. The pauses between them add up to 20 seconds. */

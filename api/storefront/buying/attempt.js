@@ -1,8 +1,8 @@
 // One attempt to pay at a provider: starting it, sending the buyer there, and waiting for its result. Only
 // the shop's API says whether it was paid, never the address with which the buyer returns.
 
-import { clock } from '../../console/lib/format.js';
-import { useEffect, useRef, useState } from '../../console/lib/ui.js';
+import { clock } from '../../browser/lib/format.js';
+import { useEffect, useRef, useState } from '../../browser/lib/ui.js';
 import { get, send, sleep } from './api.js';
 import { link } from './page.js';
 import { openSheet } from './payment-sheet.js';
@@ -19,7 +19,7 @@ const QUERY_PAUSE_MS = 6_000;
 /** Whether the buyer has returned from PayPal with an approval, which moves no money yet. */
 export const hasApproved = new URLSearchParams(location.search).has('PayerID');
 
-/** @typedef {import('../../console/types').PaymentAttempt} Payment */
+/** @typedef {import('../../browser/types').PaymentAttempt} Payment */
 
 /** @param {Payment | undefined} attempt */
 export const isOpen = attempt => attempt?.status === 'CREATED' || attempt?.status === 'PENDING';

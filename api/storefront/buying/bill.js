@@ -1,21 +1,21 @@
 // Lines and totals of a quote or an order. Every discount is shown under the name of its promotion.
 
-import { Thumb } from '../../console/components/basic.js';
-import { deadline, money, number } from '../../console/lib/format.js';
-import { t } from '../../console/lib/i18n.js';
-import { html } from '../../console/lib/ui.js';
+import { Thumb } from '../../browser/components/basic.js';
+import { deadline, money, number } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html } from '../../browser/lib/ui.js';
 import { Entries, useLineNames, variantOf } from './line-name.js';
 import { perUnitText } from './per-unit.js';
 import { showsSavings } from './shop-rules.js';
 
-/** @param {import('../../console/types').Money} amount */
+/** @param {import('../../browser/types').Money} amount */
 export const feeText = amount => (amount.amount ? money(amount) : t('Free'));
 
 /** @param {{ min: number, max: number }} days */
 export const daysText = ({ min, max }) =>
   min === max ? t('{n} working day|{n} working days', { n: max }) : t('{min}–{max} working days', { min, max });
 
-/** @param {{ line: any, total: import('../../console/types').Money }} props */
+/** @param {{ line: any, total: import('../../browser/types').Money }} props */
 export function PerUnit({ line, total }) {
   const text = perUnitText(variantOf(line)?.measure, total, line.quantity);
   return text ? html`<small class="dim">${text}</small>` : null;

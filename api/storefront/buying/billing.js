@@ -1,12 +1,12 @@
 // What a buyer wants on the invoice, at checkout and on the order's page, and the order's invoices.
 
-import { Icon } from '../../console/components/basic.js';
-import { Check, Select, Text } from '../../console/components/fields.js';
-import { download } from '../../console/lib/browser.js';
-import { money } from '../../console/lib/format.js';
-import { isAtHome, t } from '../../console/lib/i18n.js';
-import { addressText } from '../../console/lib/regions.js';
-import { html, useEffect, useState } from '../../console/lib/ui.js';
+import { Icon } from '../../browser/components/basic.js';
+import { Check, Select, Text } from '../../browser/components/fields.js';
+import { download } from '../../browser/lib/browser.js';
+import { money } from '../../browser/lib/format.js';
+import { isAtHome, t } from '../../browser/lib/i18n.js';
+import { addressText } from '../../browser/lib/regions.js';
+import { html, useEffect, useState } from '../../browser/lib/ui.js';
 import { AddressFields, CompanyField, addressIn } from './address.js';
 import { get, getFile, send } from './api.js';
 import { EditForm, useForm } from './form.js';

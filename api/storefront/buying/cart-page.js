@@ -1,10 +1,10 @@
 // `/cart`: quantities, what each line saves, and what has changed since it was added.
 
-import { Thumb } from '../../console/components/basic.js';
-import { Stepper } from '../../console/components/fields.js';
-import { money } from '../../console/lib/format.js';
-import { t } from '../../console/lib/i18n.js';
-import { html, useState } from '../../console/lib/ui.js';
+import { Thumb } from '../../browser/components/basic.js';
+import { Stepper } from '../../browser/components/fields.js';
+import { money } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { customer } from './api.js';
 import { announced } from './announced.js';
 import { PerUnit } from './bill.js';

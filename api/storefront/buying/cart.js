@@ -1,7 +1,7 @@
 // The buyer's cart, which the shop keeps and prices. Requests for it run one after another, so that a
 // slow response never replaces a newer one.
 
-import { signal } from '../../console/lib/ui.js';
+import { signal } from '../../browser/lib/ui.js';
 import { customer, get, ignore, resume, send } from './api.js';
 import { acceptInvite, inviteCode, withInvite } from './invitation.js';
 import { keepGuestOrder, memory } from './memory.js';

@@ -1,8 +1,8 @@
 // The form in which a buyer asks for a return, an exchange or a refund. Its figures are the server's dry run.
 
-import { Thumb } from '../../console/components/basic.js';
-import { Amount, Select, Stepper, Text } from '../../console/components/fields.js';
-import { money } from '../../console/lib/format.js';
+import { Thumb } from '../../browser/components/basic.js';
+import { Amount, Select, Stepper, Text } from '../../browser/components/fields.js';
+import { money } from '../../browser/lib/format.js';
 import {
   caseKinds,
   caseRequest,
@@ -15,9 +15,9 @@ import {
   replacementOptions,
   takesGiftAlone,
   unitsOf,
-} from '../../console/lib/fulfilment.js';
-import { t } from '../../console/lib/i18n.js';
-import { html, useEffect, useState } from '../../console/lib/ui.js';
+} from '../../browser/lib/fulfilment.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, useEffect, useState } from '../../browser/lib/ui.js';
 import { calculate, send } from './api.js';
 import { Choices } from './choices.js';
 import { useForm } from './form.js';
@@ -25,8 +25,8 @@ import { Entries } from './line-name.js';
 import { Failure } from './page.js';
 import { usePhotos } from './photos.js';
 
-/** @typedef {import('../../console/lib/fulfilment.js').Case} Case */
-/** @typedef {import('../../console/lib/fulfilment.js').Returnable} Returnable */
+/** @typedef {import('../../browser/lib/fulfilment.js').Case} Case */
+/** @typedef {import('../../browser/lib/fulfilment.js').Returnable} Returnable */
 
 /** Time without input after which the figures are calculated. */
 const PAUSE_MS = 250;

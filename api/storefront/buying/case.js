@@ -1,18 +1,18 @@
 // An after-sales case as its buyer sees it: where it stands, and what to do next.
 
-import { Badge } from '../../console/components/basic.js';
-import { Text } from '../../console/components/fields.js';
-import { deadline, money, time } from '../../console/lib/format.js';
-import { kindOf, outcomeOf, REASON_CHARS_MAX } from '../../console/lib/fulfilment.js';
-import { t } from '../../console/lib/i18n.js';
-import { html, useState } from '../../console/lib/ui.js';
+import { Badge } from '../../browser/components/basic.js';
+import { Text } from '../../browser/components/fields.js';
+import { deadline, money, time } from '../../browser/lib/format.js';
+import { kindOf, outcomeOf, REASON_CHARS_MAX } from '../../browser/lib/fulfilment.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { send } from './api.js';
 import { giftNoteOf, outlookOf } from './case-request.js';
 import { useForm } from './form.js';
 import { Failure, link, useAction } from './page.js';
 import { Photos, usePhotos } from './photos.js';
 
-/** @typedef {import('../../console/lib/fulfilment.js').Case} Case */
+/** @typedef {import('../../browser/lib/fulfilment.js').Case} Case */
 /** @typedef {Case & { owesDifference: boolean }} OwnCase */
 /** @typedef {(step: string, body?: object) => Promise<unknown>} Take */
 

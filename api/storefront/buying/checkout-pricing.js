@@ -1,6 +1,6 @@
 // Keeps the cart's price in step with the address and the billing data in the checkout's form.
 
-import { useLayoutEffect, useRef, useState } from '../../console/lib/ui.js';
+import { useLayoutEffect, useRef, useState } from '../../browser/lib/ui.js';
 import { cart, changeCart, checkVatId, deliverTo } from './cart.js';
 import { useAction } from './page.js';
 import { shopRules } from './shop-rules.js';

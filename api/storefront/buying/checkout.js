@@ -1,11 +1,11 @@
 // `/checkout`: address, delivery and payment on one page. The order names the total that the buyer sees,
 // and the shop rejects it at any other.
 
-import { Check, Text } from '../../console/components/fields.js';
-import { clock, money, number } from '../../console/lib/format.js';
-import { language, t } from '../../console/lib/i18n.js';
-import { EU, addressText, listedCode } from '../../console/lib/regions.js';
-import { html, useLayoutEffect, useRef, useState } from '../../console/lib/ui.js';
+import { Check, Text } from '../../browser/components/fields.js';
+import { clock, money, number } from '../../browser/lib/format.js';
+import { language, t } from '../../browser/lib/i18n.js';
+import { EU, addressText, listedCode } from '../../browser/lib/regions.js';
+import { html, useLayoutEffect, useRef, useState } from '../../browser/lib/ui.js';
 import { AddressFields, PlaceFields, addressIn, reopen } from './address.js';
 import { customer, get, ownContact, send, sleep } from './api.js';
 import { announced } from './announced.js';

@@ -1,7 +1,7 @@
 // A choice of one address, shipping method or payment method.
 
-import { Icon } from '../../console/components/basic.js';
-import { html } from '../../console/lib/ui.js';
+import { Icon } from '../../browser/components/basic.js';
+import { html } from '../../browser/lib/ui.js';
 
 /** @param {{ name: string, value: string, onInput: (id: string) => void, options: { id: string, icon: string, title: string, note?: string }[] }} props */
 export const Choices = ({ name, value, onInput, options }) => html`

@@ -1,8 +1,8 @@
 // What a consumer must see before ordering: goods that cannot be returned, and the notice on the legal guarantee.
 
-import { Check } from '../../console/components/fields.js';
-import { comma, t } from '../../console/lib/i18n.js';
-import { html, useState } from '../../console/lib/ui.js';
+import { Check } from '../../browser/components/fields.js';
+import { comma, t } from '../../browser/lib/i18n.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { changeCart } from './cart.js';
 import { loadVariants, variantOf } from './line-name.js';
 import { shopRules } from './shop-rules.js';

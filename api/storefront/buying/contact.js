@@ -1,8 +1,8 @@
 // The contact form. What the visitor has typed stays until the shop has stored it.
 
-import { Text } from '../../console/components/fields.js';
-import { t } from '../../console/lib/i18n.js';
-import { html, useLayoutEffect, useState } from '../../console/lib/ui.js';
+import { Text } from '../../browser/components/fields.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, useLayoutEffect, useState } from '../../browser/lib/ui.js';
 import { customer, resume, send } from './api.js';
 import { useForm } from './form.js';
 import { LegalLinks } from './legal.js';

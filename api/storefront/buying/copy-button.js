@@ -1,8 +1,8 @@
 // A button that copies a text, and then says so.
 
-import { copyText } from '../../console/lib/browser.js';
-import { t } from '../../console/lib/i18n.js';
-import { html, useState } from '../../console/lib/ui.js';
+import { copyText } from '../../browser/lib/browser.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, useState } from '../../browser/lib/ui.js';
 
 /** @param {{ text: string, label: string }} props */
 export function CopyButton({ text, label }) {

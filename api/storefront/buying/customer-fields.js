@@ -1,12 +1,12 @@
 // The shop's own fields of a customer, for the registration and the profile.
 
-import { OwnFieldInputs, ownFieldFaults, valueIn, withHints } from '../../console/components/own-field.js';
-import { fieldText } from '../../console/lib/field-text.js';
-import { comma } from '../../console/lib/i18n.js';
-import { html, useEffect, useState } from '../../console/lib/ui.js';
+import { OwnFieldInputs, ownFieldFaults, valueIn, withHints } from '../../browser/components/own-field.js';
+import { fieldText } from '../../browser/lib/field-text.js';
+import { comma } from '../../browser/lib/i18n.js';
+import { html, useEffect, useState } from '../../browser/lib/ui.js';
 import { get } from './api.js';
 
-/** @typedef {import('../../console/components/own-field.js').Values} Values */
+/** @typedef {import('../../browser/components/own-field.js').Values} Values */
 
 /**
  * Returns the inputs, and the edited values for the request. The definitions are read again after a rejection,
@@ -14,7 +14,7 @@ import { get } from './api.js';
  * @param {boolean} isShown @param {import('./api.js').Problem | null | undefined} problem @param {Values} [stored]
  */
 export function useCustomerFields(isShown, problem, stored) {
-  const [all, setAll] = useState(/** @type {import('../../console/types').StorefrontField[]} */ ([]));
+  const [all, setAll] = useState(/** @type {import('../../browser/types').StorefrontField[]} */ ([]));
   const [edits, setEdits] = useState(/** @type {Values} */ ({}));
   useEffect(() => {
     if (isShown)

@@ -1,9 +1,9 @@
 // The parts of an account that have its e-mail address verified or changed.
 
-import { Text } from '../../console/components/fields.js';
-import { readableEmail } from '../../console/lib/email.js';
-import { t } from '../../console/lib/i18n.js';
-import { html, useState } from '../../console/lib/ui.js';
+import { Text } from '../../browser/components/fields.js';
+import { readableEmail } from '../../browser/lib/email.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { customer, get, send } from './api.js';
 import { useForm } from './form.js';
 import { memory } from './memory.js';

@@ -1,14 +1,14 @@
 // The own fields that a buyer fills in for an item or at the checkout.
 
-import { OwnFieldInputs, ownFieldFaults, valueIn, withHints } from '../../console/components/own-field.js';
-import { money } from '../../console/lib/format.js';
-import { t } from '../../console/lib/i18n.js';
-import { html, useEffect, useLayoutEffect, useRef, useState } from '../../console/lib/ui.js';
+import { OwnFieldInputs, ownFieldFaults, valueIn, withHints } from '../../browser/components/own-field.js';
+import { money } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, useEffect, useLayoutEffect, useRef, useState } from '../../browser/lib/ui.js';
 import { calculate, get } from './api.js';
 import { cart, changeCart } from './cart.js';
 
-/** @typedef {import('../../console/components/own-field.js').Values} Values */
-/** @typedef {import('../../console/components/own-field.js').Definition} Definition */
+/** @typedef {import('../../browser/components/own-field.js').Values} Values */
+/** @typedef {import('../../browser/components/own-field.js').Definition} Definition */
 
 /** Time without input after which the values are priced. */
 const TYPING_MS = 400;

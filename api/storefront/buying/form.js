@@ -1,7 +1,7 @@
 // Forms. Fields state their rules as HTML attributes; errors appear below them, in the page's language.
 
-import { t } from '../../console/lib/i18n.js';
-import { html, useLayoutEffect, useRef, useState } from '../../console/lib/ui.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, useLayoutEffect, useRef, useState } from '../../browser/lib/ui.js';
 import { Failure, useAction } from './page.js';
 
 /** Stands for the error of a value that the API has rejected, until the field gives its advice. */

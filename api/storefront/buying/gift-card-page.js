@@ -1,7 +1,7 @@
 // `/gift-card`: the balance of a card. A link has the code in its fragment, which no server receives.
 
-import { t } from '../../console/lib/i18n.js';
-import { html, useEffect, useState } from '../../console/lib/ui.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, useEffect, useState } from '../../browser/lib/ui.js';
 import { CardFace, CodeForm, cardFailure, checkCard } from './gift-cards.js';
 import { Notice, starter, useAction } from './page.js';
 

@@ -1,10 +1,10 @@
 // Gift cards in the checkout and on the page of an order. A card pays after its order is placed, like any method.
 
-import { Icon } from '../../console/components/basic.js';
-import { lastMinute, money } from '../../console/lib/format.js';
-import { t } from '../../console/lib/i18n.js';
-import { isUnpaid } from '../../console/lib/orders.js';
-import { html, useEffect, useState } from '../../console/lib/ui.js';
+import { Icon } from '../../browser/components/basic.js';
+import { lastMinute, money } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { isUnpaid } from '../../browser/lib/orders.js';
+import { html, useEffect, useState } from '../../browser/lib/ui.js';
 import { Problem, calculate, get, ignore, send, sleep } from './api.js';
 import { CopyButton } from './copy-button.js';
 import { guestOrders, memory } from './memory.js';
@@ -13,7 +13,7 @@ import { depositTerms } from './payment.js';
 import { cardObstacle, explain } from './reasons.js';
 import { isLikeTransfer } from './scenes.js';
 
-/** @typedef {import('../../console/types').GiftCardBalance} Card */
+/** @typedef {import('../../browser/types').GiftCardBalance} Card */
 
 /** Pauses before the reads of a new card, which gets its code a moment after the payment. */
 const CODE_WAITS_MS = [0, 300, 1_000, 3_000, 10_000];

@@ -1,12 +1,12 @@
 // The choice between paying at once and Alipay's monthly payments (花呗分期).
 
-import { money } from '../../console/lib/format.js';
-import { t } from '../../console/lib/i18n.js';
-import { html } from '../../console/lib/ui.js';
+import { money } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html } from '../../browser/lib/ui.js';
 import { Choices } from './choices.js';
 
 /**
- * @param {{ plans: import('../../console/types').HuabeiPlan[], due: { amount: number, currency: string }, months?: number,
+ * @param {{ plans: import('../../browser/types').HuabeiPlan[], due: { amount: number, currency: string }, months?: number,
  *   isBusy: boolean, onInput: (months: number) => void }} props `onInput` receives 0 for a single payment.
  */
 export function HuabeiChoice({ plans, due, months = 0, isBusy, onInput }) {

@@ -1,9 +1,9 @@
 // Signing in with a code by SMS, through WeChat or at an identity provider, and the part of an account that links them.
 
-import { Text } from '../../console/components/fields.js';
-import { clock } from '../../console/lib/format.js';
-import { colon, t } from '../../console/lib/i18n.js';
-import { html, useEffect, useRef, useState } from '../../console/lib/ui.js';
+import { Text } from '../../browser/components/fields.js';
+import { clock } from '../../browser/lib/format.js';
+import { colon, t } from '../../browser/lib/i18n.js';
+import { html, useEffect, useRef, useState } from '../../browser/lib/ui.js';
 import { begin, customer, get, send } from './api.js';
 import { useForm } from './form.js';
 import { Countdown, Failure, Loaded, Notice, useAction } from './page.js';
@@ -178,7 +178,7 @@ export function ProviderButtons({ of, path, use, confirmed }) {
   `;
 }
 
-/** @param {import('../../console/types').Identity} identity */
+/** @param {import('../../browser/types').Identity} identity */
 function nameOf({ kind, phone, provider_name, app_id }) {
   if (kind === 'OIDC') return provider_name ?? app_id;
   return phone ?? (kind === 'ALIPAY' ? t('Alipay') : t('WeChat'));

@@ -1,7 +1,7 @@
 // The invite code of an agent's link, which `shop.js` has stored. No failure of it may prevent a purchase.
 
-import { t } from '../../console/lib/i18n.js';
-import { html, useEffect, useState } from '../../console/lib/ui.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, useEffect, useState } from '../../browser/lib/ui.js';
 import { customer, get, send } from './api.js';
 import { memory } from './memory.js';
 

@@ -1,7 +1,7 @@
 // Reports the items that a customer chose as a guest, and that did not fit into the account's cart.
 
-import { t } from '../../console/lib/i18n.js';
-import { html } from '../../console/lib/ui.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html } from '../../browser/lib/ui.js';
 import { discardLeftOver, leftOver, loadCart } from './cart.js';
 import { Failure, Notice, useAction } from './page.js';
 

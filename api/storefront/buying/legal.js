@@ -1,8 +1,8 @@
 // Links to the legal pages, and the buyer's consent to the terms.
 
-import { Check } from '../../console/components/fields.js';
-import { t } from '../../console/lib/i18n.js';
-import { html, useState } from '../../console/lib/ui.js';
+import { Check } from '../../browser/components/fields.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, useState } from '../../browser/lib/ui.js';
 
 /** @typedef {{ role: string, title: string, href: string }} LegalPage */
 

@@ -1,8 +1,8 @@
 // The name of a line in a cart or an order: the product, and below it the options with their names.
 
-import { entryText } from '../../console/lib/field-text.js';
-import { colon, comma } from '../../console/lib/i18n.js';
-import { html, signal, useEffect } from '../../console/lib/ui.js';
+import { entryText } from '../../browser/lib/field-text.js';
+import { colon, comma } from '../../browser/lib/i18n.js';
+import { html, signal, useEffect } from '../../browser/lib/ui.js';
 import { get } from './api.js';
 import { shopRules } from './shop-rules.js';
 

@@ -1,9 +1,9 @@
 // Reads the order of this page with all that belongs to it, and keeps it current. A guest's token is in the
 // fragment of the address, which browsers send to nobody, so the page can be bookmarked.
 
-import { isUnpaid, mayHaveCase } from '../../console/lib/orders.js';
-import { watch } from '../../console/lib/socket.js';
-import { useEffect, useRef, useState } from '../../console/lib/ui.js';
+import { isUnpaid, mayHaveCase } from '../../browser/lib/orders.js';
+import { watch } from '../../browser/lib/socket.js';
+import { useEffect, useRef, useState } from '../../browser/lib/ui.js';
 import { customer, get, getLocal, ignore, resume, socketTicket } from './api.js';
 import { guestOrders, keepGuestOrder, memory } from './memory.js';
 import { shopRules } from './shop-rules.js';
@@ -26,7 +26,7 @@ let isFollowed = false;
 /** @param {string} list */
 const ofOrder = async list => (await get(`${list}?order_no=${no}&limit=200`, token, index)).data;
 
-/** Adds whether the buyer has yet to pay for a dearer replacement. @param {import('../../console/lib/fulfilment.js').Case} one */
+/** Adds whether the buyer has yet to pay for a dearer replacement. @param {import('../../browser/lib/fulfilment.js').Case} one */
 async function withDebt(one) {
   const mayOwe = one.surcharge.amount > 0 && one.replacement_order_no;
   return {

@@ -1,12 +1,12 @@
 // The pages below `/account#…` that request a link by e-mail, and those that such links open. Opening one
 // changes no account or consent until a button is pressed, because mail scanners open links too.
 
-import { Check, Text } from '../../console/components/fields.js';
-import { money, time } from '../../console/lib/format.js';
-import { t } from '../../console/lib/i18n.js';
-import { shortNumber } from '../../console/lib/orders.js';
-import { addressText } from '../../console/lib/regions.js';
-import { html, useEffect, useState } from '../../console/lib/ui.js';
+import { Check, Text } from '../../browser/components/fields.js';
+import { money, time } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { shortNumber } from '../../browser/lib/orders.js';
+import { addressText } from '../../browser/lib/regions.js';
+import { html, useEffect, useState } from '../../browser/lib/ui.js';
 import { begin, calculate, customer, ignore, send } from './api.js';
 import { loadCart, restoreCart } from './cart.js';
 import { useForm } from './form.js';
@@ -63,7 +63,7 @@ const Expired = ({ again }) => html`
   </a>
 `;
 
-/** @typedef {{ name: string, phone: string, addresses: import('../../console/types').Address[] }} UnprovenProfile */
+/** @typedef {{ name: string, phone: string, addresses: import('../../browser/types').Address[] }} UnprovenProfile */
 
 /** @param {{ profile: UnprovenProfile, isKept: boolean, onInput: (isKept: boolean) => void }} props */
 const SavedDetails = ({ profile, isKept, onInput }) => html`

@@ -1,10 +1,10 @@
 // The shop's messages to a customer, and their language.
 
-import { Badge } from '../../console/components/basic.js';
-import { Select } from '../../console/components/fields.js';
-import { time } from '../../console/lib/format.js';
-import { loadLanguages, shopLanguages, t } from '../../console/lib/i18n.js';
-import { html, signal, useEffect, useState } from '../../console/lib/ui.js';
+import { Badge } from '../../browser/components/basic.js';
+import { Select } from '../../browser/components/fields.js';
+import { time } from '../../browser/lib/format.js';
+import { loadLanguages, shopLanguages, t } from '../../browser/lib/i18n.js';
+import { html, signal, useEffect, useState } from '../../browser/lib/ui.js';
 import { customer, get, send } from './api.js';
 import { Failure, link, useAction } from './page.js';
 import { Records } from './records.js';
@@ -18,14 +18,14 @@ export const countUnread = () =>
     () => {},
   );
 
-/** @param {import('../../console/types').InboxItem[]} messages */
+/** @param {import('../../browser/types').InboxItem[]} messages */
 function markRead(messages) {
   const indexes = messages.filter(one => !one.is_read).map(one => one.log_index);
   if (!indexes.length) return;
   send('POST', '/me/notifications/read', { through_index: Math.max(...indexes) }).then(countUnread, () => {});
 }
 
-/** @param {import('../../console/types').InboxItem} message */
+/** @param {import('../../browser/types').InboxItem} message */
 const row = ({ title, text, link: target, is_read, created_at }) => html`
   <a class="message" href=${target ? link(new URL(target, location.href).pathname) : undefined}>
     <b dir="auto">${title}</b>

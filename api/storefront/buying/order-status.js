@@ -1,8 +1,8 @@
 // The status of an order in the words of its buyer.
 
-import { lostLines } from '../../console/lib/fulfilment.js';
-import { t } from '../../console/lib/i18n.js';
-import { hasRecipient } from '../../console/lib/orders.js';
+import { lostLines } from '../../browser/lib/fulfilment.js';
+import { t } from '../../browser/lib/i18n.js';
+import { hasRecipient } from '../../browser/lib/orders.js';
 
 /** @param {any} order */
 export const hasNoDelivery = order =>
@@ -18,7 +18,7 @@ export const isHeldUp = order =>
 /**
  * Returns the status that describes an order to its buyer. One whose items are all refunded keeps its own status
  * while the shop keeps the shipping fee.
- * @param {import('../../console/types').Order} order
+ * @param {import('../../browser/types').Order} order
  */
 function shownStatus({ status, lines, refunds = [] }) {
   const isKept = (/** @type {typeof lines[0]} */ line) =>

@@ -1,11 +1,11 @@
 // `/o/{order_no}`: progress, payment, parcels, returns and contents of an order. The page updates itself.
 
-import { Icon } from '../../console/components/basic.js';
-import { deadline, money, time } from '../../console/lib/format.js';
-import { kindsFor, unitsOf } from '../../console/lib/fulfilment.js';
-import { t } from '../../console/lib/i18n.js';
-import { hasOpenCase, hasRecipient, shortNumber, wholeShipment } from '../../console/lib/orders.js';
-import { html, useEffect, useLayoutEffect, useRef, useState } from '../../console/lib/ui.js';
+import { Icon } from '../../browser/components/basic.js';
+import { deadline, money, time } from '../../browser/lib/format.js';
+import { kindsFor, unitsOf } from '../../browser/lib/fulfilment.js';
+import { t } from '../../browser/lib/i18n.js';
+import { hasOpenCase, hasRecipient, shortNumber, wholeShipment } from '../../browser/lib/orders.js';
+import { html, useEffect, useLayoutEffect, useRef, useState } from '../../browser/lib/ui.js';
 import { Address, AddressEditor, addressIn } from './address.js';
 import { send } from './api.js';
 import { hasApproved } from './attempt.js';

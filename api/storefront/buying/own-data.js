@@ -1,9 +1,9 @@
 // The part of an account in which a customer downloads or erases the personal data.
 
-import { Text } from '../../console/components/fields.js';
-import { download } from '../../console/lib/browser.js';
-import { t } from '../../console/lib/i18n.js';
-import { html, useState } from '../../console/lib/ui.js';
+import { Text } from '../../browser/components/fields.js';
+import { download } from '../../browser/lib/browser.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { begin, customer, getFile, send } from './api.js';
 import { useForm } from './form.js';
 import { memory } from './memory.js';

@@ -1,10 +1,10 @@
 // What the pages for buying have in common: how they start, links, forms, and the state of requests.
 
-import { Icon } from '../../console/components/basic.js';
-import { clock, home, zone } from '../../console/lib/format.js';
-import { selectArea, t } from '../../console/lib/i18n.js';
-import { orderPrefixes } from '../../console/lib/orders.js';
-import { html, render, useEffect, useRef, useState } from '../../console/lib/ui.js';
+import { Icon } from '../../browser/components/basic.js';
+import { clock, home, zone } from '../../browser/lib/format.js';
+import { selectArea, t } from '../../browser/lib/i18n.js';
+import { orderPrefixes } from '../../browser/lib/orders.js';
+import { html, render, useEffect, useRef, useState } from '../../browser/lib/ui.js';
 import { Problem, customer } from './api.js';
 import { guestOrders, memory } from './memory.js';
 import { explain } from './reasons.js';

@@ -1,10 +1,10 @@
 // The parcels of an order with their tracking, as its buyer sees them.
 
-import { statusBadge } from '../../console/components/basic.js';
-import { Timeline } from '../../console/components/timeline.js';
-import { carrierOf, contentsOf, journeyOf, linesToPack, trackingStatuses } from '../../console/lib/fulfilment.js';
-import { t } from '../../console/lib/i18n.js';
-import { html } from '../../console/lib/ui.js';
+import { statusBadge } from '../../browser/components/basic.js';
+import { Timeline } from '../../browser/components/timeline.js';
+import { carrierOf, contentsOf, journeyOf, linesToPack, trackingStatuses } from '../../browser/lib/fulfilment.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html } from '../../browser/lib/ui.js';
 
 /** A link if the carrier has a page for parcels. @param {{ carrier?: string, number?: string | null }} props */
 export function TrackingNo({ carrier = '', number }) {
@@ -20,7 +20,7 @@ export function TrackingNo({ carrier = '', number }) {
   `;
 }
 
-/** @param {{ of: import('../../console/lib/fulfilment.js').Shipment[], order: any }} props */
+/** @param {{ of: import('../../browser/lib/fulfilment.js').Shipment[], order: any }} props */
 export const Parcels = ({ of, order }) =>
   of.map((parcel, at) => {
     const title =

@@ -1,14 +1,14 @@
 // An order that the customer has placed in the merchant's former shop.
 
-import { Badge, Thumb } from '../../console/components/basic.js';
-import { money, time } from '../../console/lib/format.js';
-import { t } from '../../console/lib/i18n.js';
-import { html } from '../../console/lib/ui.js';
+import { Badge, Thumb } from '../../browser/components/basic.js';
+import { money, time } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html } from '../../browser/lib/ui.js';
 import { Address } from './address.js';
 import { get } from './api.js';
 import { Loaded } from './page.js';
 
-/** @typedef {import('../../console/types').MyPastOrder} PastOrder */
+/** @typedef {import('../../browser/types').MyPastOrder} PastOrder */
 
 /** The beginning of the fragment that names a past order. */
 export const PAST_HASH = '#past/';

@@ -1,9 +1,9 @@
 // What is due for an order, until when, and the ways to pay it.
 
-import { clock, deadline, money } from '../../console/lib/format.js';
-import { t } from '../../console/lib/i18n.js';
-import { isUnpaid } from '../../console/lib/orders.js';
-import { html, useEffect, useState } from '../../console/lib/ui.js';
+import { clock, deadline, money } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { isUnpaid } from '../../browser/lib/orders.js';
+import { html, useEffect, useState } from '../../browser/lib/ui.js';
 import { customer, send } from './api.js';
 import { hasExpired, isOpen, useAttempt, useExpiry } from './attempt.js';
 import { Choices } from './choices.js';

@@ -1,7 +1,7 @@
 // Payment methods as buyers see them.
 
-import { home, money } from '../../console/lib/format.js';
-import { t } from '../../console/lib/i18n.js';
+import { home, money } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
 import { customer } from './api.js';
 import { hasWayToPay, huabeiPlans, isBlockedByWechat, isLikeTransfer, ownMethod } from './scenes.js';
 

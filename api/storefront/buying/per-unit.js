@@ -1,7 +1,7 @@
 // The price per unit of a line, after its discounts.
 
-import { money, number } from '../../console/lib/format.js';
-import { t } from '../../console/lib/i18n.js';
+import { money, number } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
 
 /** @param {string} measure such as 0.75 l */
 function measureText(measure) {

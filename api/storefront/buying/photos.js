@@ -1,9 +1,9 @@
 // Photos for an after-sales request or a review.
 
-import { Icon, Tool } from '../../console/components/basic.js';
-import { t } from '../../console/lib/i18n.js';
-import { asJpeg } from '../../console/lib/photos.js';
-import { html, useState } from '../../console/lib/ui.js';
+import { Icon, Tool } from '../../browser/components/basic.js';
+import { t } from '../../browser/lib/i18n.js';
+import { asJpeg } from '../../browser/lib/photos.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { Problem, upload } from './api.js';
 import { Failure, useAction } from './page.js';
 
@@ -37,7 +37,7 @@ export const Photos = ({ of, onRemove, children }) => html`
 /**
  * Returns the field for photos, and the hashes of those that are uploaded.
  * @param {string} no @param {string} [token]
- * @param {{ path?: string, most?: number, note?: string, initial?: import('../../console/types').CasePhoto[] }} [options]
+ * @param {{ path?: string, most?: number, note?: string, initial?: import('../../browser/types').CasePhoto[] }} [options]
  */
 export function usePhotos(no, token, { path = '/aftersales/photos', most = PHOTOS_MAX, note, initial = [] } = {}) {
   const [photos, setPhotos] = useState(initial);

@@ -1,3 +1,3 @@
 // The storefront's QR code is the console's.
 
-export { QrCode } from '../../console/components/qr-code.js';
+export { QrCode } from '../../browser/components/qr-code.js';

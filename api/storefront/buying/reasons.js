@@ -1,7 +1,7 @@
 // Rejections and warnings of the API in the words of a buyer.
 
-import { clock, deadline, money } from '../../console/lib/format.js';
-import { colon, lang, language, t } from '../../console/lib/i18n.js';
+import { clock, deadline, money } from '../../browser/lib/format.js';
+import { colon, lang, language, t } from '../../browser/lib/i18n.js';
 import { customer } from './api.js';
 
 /** Explains a failed request. @param {import('./api.js').Problem} problem */
@@ -130,7 +130,7 @@ export const cardObstacle = reason =>
     TEST: t('This gift card comes from a test order.'),
   })[reason] ?? t('This gift card can’t be used at the moment. Please contact the shop.');
 
-/** Explains why an attempt to pay has failed. @param {import('../../console/types').PaymentAttempt['failure_code']} code */
+/** Explains why an attempt to pay has failed. @param {import('../../browser/types').PaymentAttempt['failure_code']} code */
 export function failureText(code) {
   switch (code) {
     case 'AMOUNT_TOO_SMALL':

@@ -1,7 +1,7 @@
 // The lists of a customer's account.
 
-import { t } from '../../console/lib/i18n.js';
-import { html, useEffect, useState } from '../../console/lib/ui.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, useEffect, useState } from '../../browser/lib/ui.js';
 import { get } from './api.js';
 import { Failure, useAction } from './page.js';
 

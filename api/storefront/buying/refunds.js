@@ -1,17 +1,17 @@
 // The refunds of an order, as its buyer sees them.
 
-import { Badge } from '../../console/components/basic.js';
-import { money, time } from '../../console/lib/format.js';
-import { isToNewCard } from '../../console/lib/fulfilment.js';
-import { t } from '../../console/lib/i18n.js';
-import { lineOf } from '../../console/lib/orders.js';
-import { html } from '../../console/lib/ui.js';
+import { Badge } from '../../browser/components/basic.js';
+import { money, time } from '../../browser/lib/format.js';
+import { isToNewCard } from '../../browser/lib/fulfilment.js';
+import { t } from '../../browser/lib/i18n.js';
+import { lineOf } from '../../browser/lib/orders.js';
+import { html } from '../../browser/lib/ui.js';
 import { Notice } from './page.js';
 import { paymentMethod } from './payment.js';
 
-/** @typedef {import('../../console/types').Refund} Refund */
+/** @typedef {import('../../browser/types').Refund} Refund */
 
-/** @param {Refund} refund @param {import('../../console/types').Order} order */
+/** @param {Refund} refund @param {import('../../browser/types').Order} order */
 function subject({ cause, lines, reason, amount, payouts }, order) {
   if (cause === 'SURPLUS') return t('This money was not due, so it is returned to you.');
   const items = lines.filter(line => line.quantity).map(line => `${line.quantity} × ${lineOf(order, line.line_id)?.name}`);
@@ -29,7 +29,7 @@ function destinations(refund, order) {
   return [money(refund.amount), ...parts].join(' · ');
 }
 
-/** @param {{ order: Omit<import('../../console/types').Order, 'refunds'> & { refunds: Refund[] } }} props */
+/** @param {{ order: Omit<import('../../browser/types').Order, 'refunds'> & { refunds: Refund[] } }} props */
 export function AccountRequest({ order }) {
   const open = order.refunds.flatMap(refund => refund.payouts).filter(payout => payout.status !== 'SUCCEEDED');
   const methods = order.refund_due && !open.length ? [order.payment_provider] : open.map(payout => payout.provider);

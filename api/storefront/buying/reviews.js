@@ -1,18 +1,18 @@
 // On the page of an order, its buyer writes, changes and deletes the reviews of its products.
 
-import { Badge } from '../../console/components/basic.js';
-import { Text } from '../../console/components/fields.js';
-import { deadline } from '../../console/lib/format.js';
-import { t } from '../../console/lib/i18n.js';
-import { html, useEffect, useState } from '../../console/lib/ui.js';
+import { Badge } from '../../browser/components/basic.js';
+import { Text } from '../../browser/components/fields.js';
+import { deadline } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, useEffect, useState } from '../../browser/lib/ui.js';
 import { get, remove, send } from './api.js';
 import { useForm } from './form.js';
 import { path, token } from './live-order.js';
 import { Failure, useAction } from './page.js';
 import { Photos, usePhotos } from './photos.js';
 
-/** @typedef {import('../../console/types').Review} Review */
-/** @typedef {{ no: string, of: import('../../console/types').ReviewableProduct, onChange: () => Promise<void> }} Props */
+/** @typedef {import('../../browser/types').Review} Review */
+/** @typedef {{ no: string, of: import('../../browser/types').ReviewableProduct, onChange: () => Promise<void> }} Props */
 
 const PHOTOS_MAX = 6;
 
@@ -145,9 +145,9 @@ function ProductReview({ no, of, isOpen, onChange }) {
   `;
 }
 
-/** @param {{ order: import('../../console/types').Order }} props */
+/** @param {{ order: import('../../browser/types').Order }} props */
 export function OrderReviews({ order }) {
-  const [found, setFound] = useState(/** @type {import('../../console/types').Reviewable | null} */ (null));
+  const [found, setFound] = useState(/** @type {import('../../browser/types').Reviewable | null} */ (null));
   const { problem, run } = useAction();
   const load = async () => setFound(await get(`${path}/reviewable`, token));
   useEffect(() => void run(load), [order.version]);

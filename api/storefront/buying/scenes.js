@@ -3,7 +3,7 @@
 import { isInWechat } from './wechat.js';
 
 /** @typedef {{ label?: string, instructions?: string, offered?: boolean }} OwnMethod */
-/** @type {Record<string, (import('../../console/types').AccountOptions & OwnMethod) | undefined>} */
+/** @type {Record<string, (import('../../browser/types').AccountOptions & OwnMethod) | undefined>} */
 const options = JSON.parse(document.querySelector('[data-options]')?.getAttribute('data-options') ?? '{}');
 const { userAgent } = navigator;
 

@@ -1,9 +1,9 @@
 // Writes that must not happen twice: an agent's withdrawals, deliveries and restocks. The tab keeps such a
 // write with its key until the outcome is known, also across a reload, and offers no other one meanwhile.
 
-import { uuid } from '../../console/lib/browser.js';
-import { t } from '../../console/lib/i18n.js';
-import { html, signal, useEffect } from '../../console/lib/ui.js';
+import { uuid } from '../../browser/lib/browser.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, signal, useEffect } from '../../browser/lib/ui.js';
 import { customer, sendUnder } from './api.js';
 import { memory } from './memory.js';
 import { Failure, Notice, link, useAction } from './page.js';

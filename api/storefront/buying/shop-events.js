@@ -1,6 +1,6 @@
 // The events about carts and orders that the merchant's scripts receive. They have no personal data.
 
-import { major } from '../../console/lib/format.js';
+import { major } from '../../browser/lib/format.js';
 import { memory } from './memory.js';
 import { link } from './page.js';
 
@@ -8,7 +8,7 @@ import { link } from './page.js';
  * Amounts are in whole units, as analytics services expect them.
  * @typedef {{ sku_id: string, name: string, price: number, quantity: number }} Item
  * @typedef {{ order_no?: string, currency: string, value: number, tax?: number, shipping?: number, items: Item[] }} Goods
- * @typedef {import('../../console/types').Money} Money
+ * @typedef {import('../../browser/types').Money} Money
  * @typedef {{ sku_id: string, name: string, unit_price: Money, quantity: number }} Line
  */
 
@@ -18,7 +18,7 @@ const decimal = money => (money ? Number(major(money)) : 0);
 /** @param {Line} line @returns {Item} */
 const itemOf = ({ sku_id, name, unit_price, quantity }) => ({ sku_id, name, price: decimal(unit_price), quantity });
 
-/** After discounts, and without tax. @param {import('../../console/types').OrderLine} line */
+/** After discounts, and without tax. @param {import('../../browser/types').OrderLine} line */
 const netPrice = ({ total, payable = total, tax, quantity }) =>
   decimal({ ...payable, amount: payable.amount - (tax?.amount ?? 0) }) / quantity;
 
@@ -34,7 +34,7 @@ export function reportAdded(lines, sku, quantity) {
 
 /**
  * Leads through `/checkout/thanks`, once, when an order from this browser needs no further payment online.
- * @param {import('../../console/types').Order} order
+ * @param {import('../../browser/types').Order} order
  */
 export function reportPurchase({ order_no, short_no, status, payment_status, payment_provider = 'mock', totals, lines }) {
   const latest = memory.latestOrder.get();

@@ -1,9 +1,9 @@
 // Signing in and registering.
 
-import { Text } from '../../console/components/fields.js';
-import { t } from '../../console/lib/i18n.js';
-import { shortNumber } from '../../console/lib/orders.js';
-import { html, useEffect, useState } from '../../console/lib/ui.js';
+import { Text } from '../../browser/components/fields.js';
+import { t } from '../../browser/lib/i18n.js';
+import { shortNumber } from '../../browser/lib/orders.js';
+import { html, useEffect, useState } from '../../browser/lib/ui.js';
 import { begin, ignore, send } from './api.js';
 import { loadCart } from './cart.js';
 import { useCustomerFields } from './customer-fields.js';

@@ -1,9 +1,9 @@
 // The summary beside cart and checkout: totals, offers within reach, coupons, and obstacles.
 
-import { Icon } from '../../console/components/basic.js';
-import { money } from '../../console/lib/format.js';
-import { t } from '../../console/lib/i18n.js';
-import { html, useState } from '../../console/lib/ui.js';
+import { Icon } from '../../browser/components/basic.js';
+import { money } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { customer } from './api.js';
 import { announced } from './announced.js';
 import { Totals } from './bill.js';

@@ -1,6 +1,6 @@
 // The tabs of the account and of the agents' portal. The fragment of the address names the open one.
 
-import { html, useEffect, useState } from '../../console/lib/ui.js';
+import { html, useEffect, useState } from '../../browser/lib/ui.js';
 
 export function useFragment() {
   const [fragment, setFragment] = useState(location.hash);

@@ -1,9 +1,9 @@
 // "Tell me when it is back" on the page of a sold-out variant.
 
-import { Text } from '../../console/components/fields.js';
-import { uuid } from '../../console/lib/browser.js';
-import { t } from '../../console/lib/i18n.js';
-import { html, useEffect, useState } from '../../console/lib/ui.js';
+import { Text } from '../../browser/components/fields.js';
+import { uuid } from '../../browser/lib/browser.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, useEffect, useState } from '../../browser/lib/ui.js';
 import { calculate, customer, resume } from './api.js';
 import { useForm } from './form.js';
 import { Failure, Notice, starter, useAction } from './page.js';

@@ -1,9 +1,9 @@
 // `/checkout/thanks`: stays while `scripts.js` reports a purchase, and then returns to the order. A browser may
 // block that module, so this one does not import it.
 
-import { Icon } from '../../console/components/basic.js';
-import { t } from '../../console/lib/i18n.js';
-import { html, useEffect } from '../../console/lib/ui.js';
+import { Icon } from '../../browser/components/basic.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, useEffect } from '../../browser/lib/ui.js';
 import { sleep } from './api.js';
 import { memory } from './memory.js';
 import { link, starter } from './page.js';

@@ -1,7 +1,7 @@
 // Tells a buyer what the check of the VAT id means for the tax.
 
-import { t } from '../../console/lib/i18n.js';
-import { html } from '../../console/lib/ui.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html } from '../../browser/lib/ui.js';
 import { Notice } from './page.js';
 
 /** @param {any} bill @param {string[]} reasons */

@@ -1,17 +1,17 @@
 // The two forms in which a consumer withdraws: `/withdraw` without a sign-in, and that on the page of an order.
 
-import { Thumb } from '../../console/components/basic.js';
-import { Stepper, Text } from '../../console/components/fields.js';
-import { deadline } from '../../console/lib/format.js';
-import { t } from '../../console/lib/i18n.js';
-import { html, useState } from '../../console/lib/ui.js';
+import { Thumb } from '../../browser/components/basic.js';
+import { Stepper, Text } from '../../browser/components/fields.js';
+import { deadline } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { html, useState } from '../../browser/lib/ui.js';
 import { send } from './api.js';
 import { useForm } from './form.js';
 import { Entries } from './line-name.js';
 import { Failure, Notice, link, starter } from './page.js';
 import { shopRules } from './shop-rules.js';
 
-/** @typedef {import('../../console/lib/fulfilment.js').Returnable} Returnable */
+/** @typedef {import('../../browser/lib/fulfilment.js').Returnable} Returnable */
 
 /** @param {{ at: string, isOpen?: boolean }} props */
 export function WithdrawalNotice({ at, isOpen }) {

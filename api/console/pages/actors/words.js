@@ -1,9 +1,9 @@
 // The words for actors and their decisions.
 
-import { number } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { html } from '../../lib/ui.js';
-import { statusBadge } from '../../components/basic.js';
+import { number } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html } from '../../../browser/lib/ui.js';
+import { statusBadge } from '../../../browser/components/basic.js';
 
 /** Interval between reads, in ms. Decisions are in the leader's memory, so the feed does not report them. */
 export const POLL_MS = 2_000;
@@ -30,7 +30,7 @@ const results = () => ({
 /** @param {number} us */
 export const waitText = us => number(us / 1_000, { style: 'unit', unit: 'millisecond', maximumFractionDigits: 2 });
 
-/** @param {import('../../types').ActorCommand} one */
+/** @param {import('../../../browser/types').ActorCommand} one */
 export const decision = ({ command, result, reason }) => html`
   <span class="line" data-wrap>
     <code>${command}</code>

@@ -1,25 +1,25 @@
 // One after-sales case: what the buyer wants and why, and what has happened since.
 
 import { useList, useResource } from '../../lib/api.js';
-import { money } from '../../lib/format.js';
-import { kindOf, lostLines } from '../../lib/fulfilment.js';
-import { t } from '../../lib/i18n.js';
+import { money } from '../../../browser/lib/format.js';
+import { kindOf, lostLines } from '../../../browser/lib/fulfilment.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { refundStatuses } from '../../lib/payments.js';
-import { href, route } from '../../lib/router.js';
+import { href, route } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
-import { Badge, Icon, statusBadge, Time } from '../../components/basic.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Badge, Icon, statusBadge, Time } from '../../../browser/components/basic.js';
 import { ItemLine } from '../../components/item-line.js';
 import { Pairs } from '../../components/page.js';
 import { orderLink, pageOfDocument, Principal } from '../../components/payments.js';
 import { CarrierName } from '../../components/shipping.js';
 import { useSkus } from '../../components/skus.js';
 import { Banner } from '../../components/state.js';
-import { Timeline } from '../../components/timeline.js';
+import { Timeline } from '../../../browser/components/timeline.js';
 import { CaseSteps } from './steps.js';
 import { caseBadge, caseStatuses, flagBanner, moneyOfCase, pageOfCase } from './words.js';
 
-/** @typedef {import('../../lib/fulfilment.js').Case} Case */
+/** @typedef {import('../../../browser/lib/fulfilment.js').Case} Case */
 
 /** @param {{ one: Case, onDecide: (step: string, body: object) => void }} props */
 export function CaseView({ one, onDecide }) {
@@ -140,7 +140,7 @@ function deadlineLabel({ status, revocation }) {
   return revocation && status === 'AWAITING_RETURN' ? t('To be sent by') : t('Closes on');
 }
 
-/** @param {import('../../types').Order} order */
+/** @param {import('../../../browser/types').Order} order */
 function deliveryOf({ history }) {
   const labels = {
     DELIVERED: t('Delivered'),

@@ -2,13 +2,13 @@
 // closes, or as soon as the person turns away from the queue.
 
 import { refresh, send } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
-import { route } from '../../lib/router.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { route } from '../../../browser/lib/router.js';
 import { session } from '../../lib/session.js';
-import { signal, useEffect } from '../../lib/ui.js';
-import { closeToasts, toast } from '../../components/toast.js';
+import { signal, useEffect } from '../../../browser/lib/ui.js';
+import { closeToasts, toast } from '../../../browser/components/toast.js';
 
-/** @typedef {import('../../lib/fulfilment.js').Case} Case */
+/** @typedef {import('../../../browser/lib/fulfilment.js').Case} Case */
 
 /** Maximum number of decided cases that are remembered. More than a page of the queue has. */
 const DECIDED_MAX = 200;

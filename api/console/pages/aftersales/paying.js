@@ -2,9 +2,9 @@
 // step is taken at that amount or not at all.
 
 import { isTemporary, send } from '../../lib/api.js';
-import { money } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { html } from '../../lib/ui.js';
+import { money } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html } from '../../../browser/lib/ui.js';
 import { useQuote } from '../../components/bill.js';
 import { tidy, useWrite } from '../../components/edit.js';
 import { useDraft } from '../../components/form.js';
@@ -12,7 +12,7 @@ import { ActionDialog } from '../../components/overlay.js';
 import { Pairs } from '../../components/page.js';
 import { flagBanner, giftRow, moneyOfCase } from './words.js';
 
-/** @typedef {import('../../lib/fulfilment.js').Case} Case */
+/** @typedef {import('../../../browser/lib/fulfilment.js').Case} Case */
 
 /** @param {{ id: string, step: import('./steps.js').Step, onClose: () => void }} props */
 export function PayingDialog({ id, step, onClose }) {

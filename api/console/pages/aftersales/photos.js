@@ -1,11 +1,11 @@
 // The buyer's photos that staff attach to a new case or to an appeal.
 
 import { send, sendFile } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
-import { productPicture } from '../../lib/photos.js';
-import { html, useState } from '../../lib/ui.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { productPicture } from '../../../browser/lib/photos.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { FormDialog } from '../../components/dialog-form.js';
-import { Text } from '../../components/fields.js';
+import { Text } from '../../../browser/components/fields.js';
 
 /** Maximum number of photos in a request to the API. */
 const PHOTOS_MAX = 9;
@@ -34,7 +34,7 @@ export function useCasePhotos(order_no) {
   return { field, upload };
 }
 
-/** @param {{ one: import('../../lib/fulfilment.js').Case, onClose: () => void }} props */
+/** @param {{ one: import('../../../browser/lib/fulfilment.js').Case, onClose: () => void }} props */
 export function AppealDialog({ one, onClose }) {
   const photos = useCasePhotos(one.order_no);
   const title = t('Appeal for the buyer');

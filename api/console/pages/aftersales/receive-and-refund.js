@@ -1,20 +1,20 @@
 // The usual end of a return in one dialog: the goods are back and fine, and the buyer gets the money.
 
 import { get, refresh, send, useResource } from '../../lib/api.js';
-import { home, money } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { isRefundable } from '../../lib/orders.js';
+import { home, money } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { isRefundable } from '../../../browser/lib/orders.js';
 import { isManual } from '../../lib/payments.js';
-import { go } from '../../lib/router.js';
+import { go } from '../../../browser/lib/router.js';
 import { may, session } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
+import { html } from '../../../browser/lib/ui.js';
 import { useIsOwnReceipt, useWorksAlone } from '../../components/approval.js';
 import { FormDialog } from '../../components/dialog-form.js';
-import { Check } from '../../components/fields.js';
+import { Check } from '../../../browser/components/fields.js';
 import { flagBanner } from './words.js';
 
-/** @typedef {import('../../lib/fulfilment.js').Case} Case */
-/** @typedef {import('../../types').Order} Order */
+/** @typedef {import('../../../browser/lib/fulfilment.js').Case} Case */
+/** @typedef {import('../../../browser/types').Order} Order */
 
 /** @param {Case} one @param {Order} [order] @returns {import('./steps.js').Step} */
 export const receiveAndRefund = (one, order) => ({
@@ -51,7 +51,7 @@ async function settle(shown, isPaidBack, approves) {
 
   const open = one.refunds.filter(({ status }) => !['SUCCEEDED', 'REJECTED'].includes(status));
   for (const { id } of open) {
-    /** @type {import('../../types').Refund} */
+    /** @type {import('../../../browser/types').Refund} */
     const refund = (await get(`/refunds/${id}`)).body;
     const isAsShown = refund.allowed_actions?.includes('confirm') && !refund.payouts.some(payout => payout.set_off_minor);
     if (!isAsShown) return go(`/refunds/${id}`);

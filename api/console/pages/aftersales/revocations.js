@@ -1,20 +1,20 @@
 // The statements by which consumers withdraw from orders. Staff decide those that leave a doubt.
 
 import { send, useResource } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
-import { href, route } from '../../lib/router.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href, route } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
-import { Badge, Time } from '../../components/basic.js';
+import { html, useState } from '../../../browser/lib/ui.js';
+import { Badge, Time } from '../../../browser/components/basic.js';
 import { useWrite } from '../../components/edit.js';
-import { Text } from '../../components/fields.js';
+import { Text } from '../../../browser/components/fields.js';
 import { ActionDialog } from '../../components/overlay.js';
 import { Page, Pairs, TabRow } from '../../components/page.js';
 import { orderLink } from '../../components/payments.js';
 import { Empty, Fault, Loading } from '../../components/state.js';
 import { RevocationDialog } from '../order/revocation.js';
 
-/** @typedef {import('../../types').OrderRevocation} Revocation */
+/** @typedef {import('../../../browser/types').OrderRevocation} Revocation */
 
 const PAGE = '/aftersales/revocations';
 

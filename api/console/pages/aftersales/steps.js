@@ -1,15 +1,15 @@
 // What staff can do with a case. The server lists the steps that this person may take in `allowed_actions`.
 
 import { useResource } from '../../lib/api.js';
-import { money } from '../../lib/format.js';
-import { OWN_DELIVERY, REASON_CHARS_MAX, valueOf } from '../../lib/fulfilment.js';
-import { t } from '../../lib/i18n.js';
+import { money } from '../../../browser/lib/format.js';
+import { OWN_DELIVERY, REASON_CHARS_MAX, valueOf } from '../../../browser/lib/fulfilment.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { useKeys } from '../../lib/keys.js';
-import { isUnpaid } from '../../lib/orders.js';
+import { isUnpaid } from '../../../browser/lib/orders.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { ActionButtons, Button } from '../../components/actions.js';
-import { Amount, Check, Stepper, Text } from '../../components/fields.js';
+import { Amount, Check, Stepper, Text } from '../../../browser/components/fields.js';
 import { Group, Optional } from '../../components/inputs.js';
 import { ItemLine } from '../../components/item-line.js';
 import { locationOptions, useLocations } from '../../components/locations.js';
@@ -22,9 +22,9 @@ import { AppealDialog } from './photos.js';
 import { receiveAndRefund } from './receive-and-refund.js';
 import { obstacleTexts } from './words.js';
 
-/** @typedef {import('../../lib/fulfilment.js').Case} Case */
+/** @typedef {import('../../../browser/lib/fulfilment.js').Case} Case */
 /** @typedef {import('../../components/form.js').Binder} Binder */
-/** @typedef {import('../../types').Order} Order */
+/** @typedef {import('../../../browser/types').Order} Order */
 
 /** @param {Case} one */
 const isFromBuyer = one => !!one.return_parcel || one.history[0].by === 'buyer';
@@ -146,7 +146,7 @@ const payingDialog = (one, step) => onClose => html`<${PayingDialog} id=${one.id
 /** @param {Binder} field */
 const message = field => html`<${Text} ...${field('note', t('Message to the buyer'))} />`;
 
-/** Returns the steps that concern goods. @param {Case} one @param {boolean} mayShip @param {import('../../types').Order} [order] @returns {Step[]} */
+/** Returns the steps that concern goods. @param {Case} one @param {boolean} mayShip @param {import('../../../browser/types').Order} [order] @returns {Step[]} */
 const handling = (one, mayShip, order) => [
   {
     path: 'receive',

@@ -1,14 +1,14 @@
 // After-sales cases in the words of staff.
 
-import { money } from '../../lib/format.js';
-import { giftBalanceOf, outcomeOf } from '../../lib/fulfilment.js';
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
-import { html } from '../../lib/ui.js';
-import { statusBadge } from '../../components/basic.js';
+import { money } from '../../../browser/lib/format.js';
+import { giftBalanceOf, outcomeOf } from '../../../browser/lib/fulfilment.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
+import { html } from '../../../browser/lib/ui.js';
+import { statusBadge } from '../../../browser/components/basic.js';
 import { Banner } from '../../components/state.js';
 
-/** @typedef {import('../../lib/fulfilment.js').Case} Case */
+/** @typedef {import('../../../browser/lib/fulfilment.js').Case} Case */
 
 /** @returns {import('../../lib/payments.js').Statuses} */
 export const caseStatuses = () => ({
@@ -91,7 +91,7 @@ export function giftRow(one) {
 /** Returns who pays whom, as rows of `Pairs`. @param {Case} one */
 export function moneyOfCase(one) {
   const { amount, surcharge, shipping, status, waived } = one;
-  const strong = (/** @type {import('../../types').Money} */ value) => html`<b class="strong">${money(value)}</b>`;
+  const strong = (/** @type {import('../../../browser/types').Money} */ value) => html`<b class="strong">${money(value)}</b>`;
   if (waived) return [[t('No longer charged'), strong(waived)]];
   if (!amount.amount && !surcharge.amount) return [giftRow(one) || [t('Price difference'), t('None')]];
   return [

@@ -1,10 +1,10 @@
 // Selects the rows of one agent in a list.
 
 import { useResource } from '../../lib/api.js';
-import { colon, t } from '../../lib/i18n.js';
-import { route, setQuery } from '../../lib/router.js';
-import { html } from '../../lib/ui.js';
-import { Icon } from '../../components/basic.js';
+import { colon, t } from '../../../browser/lib/i18n.js';
+import { route, setQuery } from '../../../browser/lib/router.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Icon } from '../../../browser/components/basic.js';
 import { Finder } from '../../components/finder.js';
 import { Menu } from '../../components/overlay.js';
 
@@ -18,7 +18,7 @@ export function useAgentFilter() {
         autofocus
         label=${t('Agent')}
         path="/agents"
-        show=${(/** @type {import('../../types').Agent} */ one) => [one.name, one.invite_code]}
+        show=${(/** @type {import('../../../browser/types').Agent} */ one) => [one.name, one.invite_code]}
         onPick=${(/** @type {{ id: string }} */ one) => {
           close();
           setQuery({ agent_id: one.id, cursor: undefined, from: undefined });

@@ -1,12 +1,12 @@
 // The latest commissions of an agent, or all of an order.
 
 import { useResource } from '../../lib/api.js';
-import { time } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
+import { time } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
-import { OrderNo } from '../../components/basic.js';
+import { html } from '../../../browser/lib/ui.js';
+import { OrderNo } from '../../../browser/components/basic.js';
 import { Card, UnloadedCard } from '../../components/page.js';
 import { MoneyRow } from '../../components/payments.js';
 import { Empty } from '../../components/state.js';
@@ -18,7 +18,7 @@ const ROWS_MAX = 10;
 export function CommissionList({ agentId, orderNo }) {
   const query = { agent_id: agentId, order_no: orderNo };
   const { data, error } = useResource(may('agents:read') && '/commissions', { ...query, limit: ROWS_MAX });
-  /** @type {import('../../types').Commission[]} */
+  /** @type {import('../../../browser/types').Commission[]} */
   const rows = data?.data ?? [];
   if (orderNo && !rows.length && !error) return null;
   if (!data) return html`<${UnloadedCard} error=${error} />`;

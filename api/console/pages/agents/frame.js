@@ -1,9 +1,9 @@
 // The frame of the pages about all agents.
 
 import { useResource } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { may } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
+import { html } from '../../../browser/lib/ui.js';
 import { withInputs } from '../../components/declared.js';
 import { useEditor } from '../../components/edit.js';
 import { Page, Tabs, UnloadedCard } from '../../components/page.js';

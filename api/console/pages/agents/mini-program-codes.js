@@ -1,10 +1,10 @@
 // The pictures that open the shop's mini programs with an agent's invitation.
 
 import { get, useResource } from '../../lib/api.js';
-import { download } from '../../lib/browser.js';
-import { t } from '../../lib/i18n.js';
-import { html } from '../../lib/ui.js';
-import { Icon } from '../../components/basic.js';
+import { download } from '../../../browser/lib/browser.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Icon } from '../../../browser/components/basic.js';
 import { useWrite } from '../../components/edit.js';
 import { Reason } from '../../components/state.js';
 import { miniPrograms } from '../../lib/mini-programs.js';

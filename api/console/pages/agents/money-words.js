@@ -1,15 +1,15 @@
 // The statuses and channels of agents' money, in words.
 
-import { rateText } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { html } from '../../lib/ui.js';
+import { rateText } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html } from '../../../browser/lib/ui.js';
 import { AgentLink } from '../../components/agents.js';
-import { statusBadge } from '../../components/basic.js';
+import { statusBadge } from '../../../browser/components/basic.js';
 import { paymentMethods } from '../../components/choices.js';
 
 /** @typedef {import('../../lib/payments.js').Statuses} Statuses */
-/** @typedef {import('../../types').Commission} Commission */
-/** @typedef {import('../../types').Withdrawal} Withdrawal */
+/** @typedef {import('../../../browser/types').Commission} Commission */
+/** @typedef {import('../../../browser/types').Withdrawal} Withdrawal */
 
 /** @param {{ agent_id: string, agent_name?: string }} of */
 export const agentLink = of => html`<${AgentLink} id=${of.agent_id} name=${of.agent_name} />`;

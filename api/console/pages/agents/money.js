@@ -1,25 +1,25 @@
 // An agent's money: the balance with its entries, the statement of a month, and corrections.
 
 import { get, send, useResource } from '../../lib/api.js';
-import { download } from '../../lib/browser.js';
-import { money, monthOptions, time, today } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
+import { download } from '../../../browser/lib/browser.js';
+import { money, monthOptions, time, today } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { Button } from '../../components/actions.js';
-import { Money, OrderNo } from '../../components/basic.js';
+import { Money, OrderNo } from '../../../browser/components/basic.js';
 import { negative } from '../../components/bill.js';
 import { FormDialog } from '../../components/dialog-form.js';
 import { useWrite } from '../../components/edit.js';
-import { Amount, Segments, Select, Text } from '../../components/fields.js';
+import { Amount, Segments, Select, Text } from '../../../browser/components/fields.js';
 import { ActionDialog } from '../../components/overlay.js';
 import { Card, Figure, Pairs, UnloadedCard } from '../../components/page.js';
 import { Banner, Empty, Fault, Loading } from '../../components/state.js';
-import { toast } from '../../components/toast.js';
+import { toast } from '../../../browser/components/toast.js';
 import { balanceCauses } from './money-words.js';
 
-/** @typedef {import('../../types').AgentBalance} Balance */
+/** @typedef {import('../../../browser/types').AgentBalance} Balance */
 /** @typedef {{ balance: Balance, onClose: () => void }} DialogProps */
 
 const PAGE_ENTRIES = 10;
@@ -127,7 +127,7 @@ function Entries({ of: { agent_id, currency } }) {
   `;
 }
 
-/** @param {import('../../types').BalanceEntry} entry */
+/** @param {import('../../../browser/types').BalanceEntry} entry */
 function entryRow({ id, cause, amount, change, balance, booked_at, commission_id, withdrawal_id, order_no, reason }) {
   const path = (commission_id && `/commissions/${commission_id}`) ?? (withdrawal_id && `/withdrawals/${withdrawal_id}`);
   const source = order_no ? html`<${OrderNo} of=${order_no} short />` : reason;
@@ -192,7 +192,7 @@ function Statement({ balance: { agent_id, currency }, onClose }) {
 
 /** @param {DialogProps} props */
 function Adjustment({ balance: { agent_id, currency, available }, onClose }) {
-  /** @param {{ way: string, amount: import('../../types').Money, reason: string }} values */
+  /** @param {{ way: string, amount: import('../../../browser/types').Money, reason: string }} values */
   const write = async ({ way, amount, reason }) => {
     const { status } = await send('POST', `/agents/${agent_id}/adjust`, {
       amount: way === 'add' ? amount : negative(amount),

@@ -1,6 +1,6 @@
 // The values of agents' stock and settings, in words.
 
-import { t } from '../../lib/i18n.js';
+import { t } from '../../../browser/lib/i18n.js';
 
 /** @returns {Record<string, string>} */
 export const movementNames = () => ({

@@ -1,15 +1,15 @@
 // The rates of commissions, with an example that follows the entered numbers.
 
 import { send } from '../../lib/api.js';
-import { clock, digits, headcount, home, money, rateText } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
+import { clock, digits, headcount, home, money, rateText } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { AddTier, useTiers } from '../../components/agents.js';
-import { Tool } from '../../components/basic.js';
+import { Tool } from '../../../browser/components/basic.js';
 import { useSetting } from '../../components/choices.js';
-import { Check, Select, Text } from '../../components/fields.js';
+import { Check, Select, Text } from '../../../browser/components/fields.js';
 import { useDraft } from '../../components/form.js';
 import { AddButton, Count, Minor, Optional, Percent } from '../../components/inputs.js';
 import { ActionDialog } from '../../components/overlay.js';
@@ -203,7 +203,7 @@ function Tiers({ tiers, levels, onAdd }) {
 
 /** Returns the present rate of the standard class in the shop's country, in parts per million. @param {string} [country] */
 function useStandardTax(country) {
-  /** @type {import('../../types').TaxSettings | undefined} */
+  /** @type {import('../../../browser/types').TaxSettings | undefined} */
   const tax = useSetting('/config/tax');
   const rates = tax?.classes
     .find(one => one.code === 'standard')

@@ -1,8 +1,8 @@
 // Whether the shop works with agents, and the rules of their withdrawals.
 
-import { t } from '../../lib/i18n.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { may } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
+import { html } from '../../../browser/lib/ui.js';
 import { Banner } from '../../components/state.js';
 import { changeText } from '../audit/values.js';
 import { FieldCard } from '../settings/frame.js';

@@ -1,20 +1,20 @@
 // What staff do with an agent: appoint, approve, change and move.
 
 import { send } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
-import { go } from '../../lib/router.js';
-import { html } from '../../lib/ui.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { go } from '../../../browser/lib/router.js';
+import { html } from '../../../browser/lib/ui.js';
 import { ActionButtons } from '../../components/actions.js';
 import { AgentField, isApproved, TierField } from '../../components/agents.js';
 import { FormDialog } from '../../components/dialog-form.js';
-import { Text } from '../../components/fields.js';
+import { Text } from '../../../browser/components/fields.js';
 import { CustomerField } from '../../components/finder.js';
 
-/** @typedef {import('../../types').Agent} Agent */
+/** @typedef {import('../../../browser/types').Agent} Agent */
 /** @typedef {import('../../components/form.js').Binder} Binder */
 /** @typedef {import('../../components/actions.js').Action} Action */
 
-/** @param {{ customer?: import('../../types').Customer, onClose: () => void }} props */
+/** @param {{ customer?: import('../../../browser/types').Customer, onClose: () => void }} props */
 export function NewAgent({ customer: given, onClose }) {
   /** @param {any} values */
   const write = async ({ customer, name, tier, parent_id = customer.referrer_id ?? null }) => {
@@ -34,7 +34,7 @@ export function NewAgent({ customer: given, onClose }) {
           <${CustomerField}
             autofocus
             ...${field('customer', t('Find a customer'))}
-            isOff=${(/** @type {import('../../types').Customer} */ one) => !!one.agent_id}
+            isOff=${(/** @type {import('../../../browser/types').Customer} */ one) => !!one.agent_id}
           />
         `}
         <${Text} ...${field('name', t('Name'))} placeholder=${customer?.name} help=${t('Invited buyers see this name.')} />

@@ -1,17 +1,17 @@
 // An agent's own stock: its levels and movements, the restocks that fill it and the deliveries that empty it.
 
 import { send } from '../../lib/api.js';
-import { number } from '../../lib/format.js';
-import { comma, t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
+import { number } from '../../../browser/lib/format.js';
+import { comma, t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { ActionButtons } from '../../components/actions.js';
 import { AddressFields } from '../../components/address.js';
-import { OrderNo, statusBadge, Time } from '../../components/basic.js';
+import { OrderNo, statusBadge, Time } from '../../../browser/components/basic.js';
 import { useSetting } from '../../components/choices.js';
 import { FormDialog } from '../../components/dialog-form.js';
-import { Check, Text } from '../../components/fields.js';
+import { Check, Text } from '../../../browser/components/fields.js';
 import { AddButton, Count } from '../../components/inputs.js';
 import { Quantities, SkuFinder } from '../../components/skus.js';
 import { Empty } from '../../components/state.js';
@@ -19,8 +19,8 @@ import { DataTable } from '../../components/table.js';
 import { orderColumns } from '../customer/orders.js';
 import { deliveryStatuses, movementNames } from './names.js';
 
-/** @typedef {{ agent: import('../../types').Agent }} Props */
-/** @typedef {import('../../types').AgentStock} AgentStock */
+/** @typedef {{ agent: import('../../../browser/types').Agent }} Props */
+/** @typedef {import('../../../browser/types').AgentStock} AgentStock */
 /** @typedef {import('../../components/form.js').Binder} Binder */
 /** @typedef {import('../../components/table.js').Column} Column */
 
@@ -173,7 +173,7 @@ export const Restocks = ({ agent }) => html`
     label=${t('Restocks')}
     path=${`/agents/${agent.id}/restocks`}
     count=${false}
-    link=${(/** @type {import('../../types').Order} */ order) => href(`/orders/${order.order_no}`)}
+    link=${(/** @type {import('../../../browser/types').Order} */ order) => href(`/orders/${order.order_no}`)}
     tools=${
       may('orders:write') &&
       agent.status === 'ACTIVE' && html`
@@ -191,7 +191,7 @@ export const Restocks = ({ agent }) => html`
   />
 `;
 
-/** @param {import('../../types').AgentDelivery} delivery @returns {import('../../components/actions.js').Action[]} */
+/** @param {import('../../../browser/types').AgentDelivery} delivery @returns {import('../../components/actions.js').Action[]} */
 const deliverySteps = ({ status, carrier, tracking_no }) => [
   {
     path: 'ship',
@@ -226,7 +226,7 @@ const deliveryColumns = path => [
     cut: true,
     width: '36%',
     phone: 'title',
-    cell: (/** @type {import('../../types').AgentDelivery} */ { lines }) =>
+    cell: (/** @type {import('../../../browser/types').AgentDelivery} */ { lines }) =>
       lines.map(line => `${line.quantity} × ${line.name}`).join(comma()),
   },
   {

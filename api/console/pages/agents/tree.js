@@ -1,19 +1,19 @@
 // The tree of agents. A team is read when it is opened.
 
 import { useResource } from '../../lib/api.js';
-import { headcount } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { href, route } from '../../lib/router.js';
+import { headcount } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href, route } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { AgentLink, agentStatuses, isApproved, useAgent } from '../../components/agents.js';
-import { Icon, statusBadge, Tool } from '../../components/basic.js';
+import { Icon, statusBadge, Tool } from '../../../browser/components/basic.js';
 import { Card } from '../../components/page.js';
 import { Empty, Fault, Loading } from '../../components/state.js';
 import { AgentsPage } from './frame.js';
 import { MoveAgent } from './steps.js';
 
-/** @typedef {import('../../types').TeamMember} Member */
+/** @typedef {import('../../../browser/types').TeamMember} Member */
 
 /** Number of levels that fit a phone. A deeper team is shown from its own top. */
 const LEVELS_SHOWN = 4;

@@ -1,22 +1,22 @@
 // Who receives alerts: their state, the test, and the form of the routing.
 
 import { send, useList } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { Button } from '../../components/actions.js';
 import { FormDialog } from '../../components/dialog-form.js';
 import { useWrite } from '../../components/edit.js';
-import { Check, Select, Text } from '../../components/fields.js';
+import { Check, Select, Text } from '../../../browser/components/fields.js';
 import { Chips, Count, Rows } from '../../components/inputs.js';
 import { Card } from '../../components/page.js';
 import { Banner, Reason } from '../../components/state.js';
 
 /**
- * @typedef {import('../../types').AlertRouting} AlertRouting
- * @typedef {import('../../types').AlertReceiver} AlertReceiver
- * @typedef {import('../../types').AlertRule} AlertRule
+ * @typedef {import('../../../browser/types').AlertRouting} AlertRouting
+ * @typedef {import('../../../browser/types').AlertReceiver} AlertReceiver
+ * @typedef {import('../../../browser/types').AlertRule} AlertRule
  * @typedef {import('../../components/form.js').Binder} Binder
  */
 
@@ -47,7 +47,7 @@ function save({ routes, disabled_rules, pagerduty, routing_key, hasPagerDuty, ve
 
 /** @param {{ routing: AlertRouting, rules: AlertRule[], onClose: () => void }} props */
 function RoutingDialog({ routing, rules, onClose }) {
-  /** @type {import('../../types').NotificationChannel[]} */
+  /** @type {import('../../../browser/types').NotificationChannel[]} */
   const all = useList(may('notifications:read') && '/notification-channels').data?.data ?? [];
   const channels = all.filter(one => !['WECHAT', 'ALIPAY'].includes(one.medium)).map(one => [one.id, one.name]);
   const unknown = routing.routes.map(one => [one.channel_id, one.channel_id]).filter(([id]) => !all.some(one => one.id === id));
@@ -105,7 +105,7 @@ export function Receivers({ receivers, paused, routing, rules }) {
   const [isEditing, edit] = useState(false);
   const { busy, problem, run } = useWrite(() => {});
   const test = async () => {
-    /** @type {import('../../types').AlertTest} */
+    /** @type {import('../../../browser/types').AlertTest} */
     const result = await send('POST', '/cluster/alerts/test', {}, { retries: 0 });
     const failed = result.receivers.filter(one => one.last_error);
     if (failed.length) throw new Error(failed.map(one => `${one.name}: ${one.last_error}`).join('; '));

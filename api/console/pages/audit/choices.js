@@ -1,7 +1,7 @@
 // The values that a field can have, in words, as the forms of the console have them.
 
-import { caseKinds } from '../../lib/fulfilment.js';
-import { shopLanguages, t } from '../../lib/i18n.js';
+import { caseKinds } from '../../../browser/lib/fulfilment.js';
+import { shopLanguages, t } from '../../../browser/lib/i18n.js';
 import { alertTypes, figureNames } from '../../lib/stock-control.js';
 import { paymentMethods } from '../../components/choices.js';
 import { cardSources } from '../../components/gift-cards.js';

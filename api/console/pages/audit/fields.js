@@ -1,6 +1,6 @@
 // The names of fields in words, as the forms of the console have them.
 
-import { t } from '../../lib/i18n.js';
+import { t } from '../../../browser/lib/i18n.js';
 
 /** The fields that people look for, the most telling first. @returns {Record<string, string>} */
 export const tellingFields = () => ({

@@ -1,13 +1,13 @@
 // Turns the two sides of a change into rows: a field, its value before and its value after.
 
-import { home, money, number, period, time } from '../../lib/format.js';
-import { trackingStatuses } from '../../lib/fulfilment.js';
-import { t } from '../../lib/i18n.js';
+import { home, money, number, period, time } from '../../../browser/lib/format.js';
+import { trackingStatuses } from '../../../browser/lib/fulfilment.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { paymentStatuses, reconciliationStatuses, refundStatuses, reversalStatuses } from '../../lib/payments.js';
-import { placeName } from '../../lib/regions.js';
+import { placeName } from '../../../browser/lib/regions.js';
 import { checkStatuses } from '../../lib/stock-control.js';
 import { agentStatuses } from '../../components/agents.js';
-import { states } from '../../components/basic.js';
+import { states } from '../../../browser/components/basic.js';
 import { couponStates } from '../../components/coupons.js';
 import { commissionStatuses, withdrawalStatuses } from '../agents/money-words.js';
 import { caseStatuses } from '../aftersales/words.js';
@@ -20,7 +20,7 @@ import { reservationStatuses, transferStatuses } from '../stock/statuses.js';
 import { choiceName } from './choices.js';
 import { otherFields, tellingFields } from './fields.js';
 
-/** @typedef {import('../../types').AuditChange} Change */
+/** @typedef {import('../../../browser/types').AuditChange} Change */
 /** @typedef {{ path: string[], before: unknown, after: unknown, rank: number }} Difference */
 
 /** Fields that are nobody's decision and tell people nothing, such as log indexes and the schedule of calls to a provider. */
@@ -175,7 +175,7 @@ export function fieldName(path) {
 /** @param {unknown} value @param {string[]} path @returns {string} */
 export function valueText(value, path) {
   if (isEmpty(value)) return t('None');
-  if (isMoney(value)) return money(/** @type {import('../../types').Money} */ (value));
+  if (isMoney(value)) return money(/** @type {import('../../../browser/types').Money} */ (value));
   if (Array.isArray(value)) return value.map(item => valueText(item, path)).join(', ');
   if (typeof value === 'boolean') return value ? t('Yes') : t('No');
   if (typeof value === 'number') {

@@ -1,11 +1,11 @@
 // The reminder of an abandoned cart, and the sales that such reminders have recovered.
 
 import { useResource } from '../../lib/api.js';
-import { home, money, number } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
-import { html } from '../../lib/ui.js';
-import { Period, Text } from '../../components/fields.js';
+import { home, money, number } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Period, Text } from '../../../browser/components/fields.js';
 import { Card, Pairs, UnloadedCard } from '../../components/page.js';
 import { orderLink } from '../../components/payments.js';
 import { Translations } from './steps.js';
@@ -41,11 +41,11 @@ export function ReminderCard({ field }) {
 
 export function RecoveredSales() {
   const { data, error } = useResource('/cart-reminders/totals');
-  /** @type {import('../../types').ListedCartReminder[]} */
+  /** @type {import('../../../browser/types').ListedCartReminder[]} */
   const latest = useResource('/cart-reminders', { limit: 200 }).data?.data ?? [];
   if (!data) return html`<${UnloadedCard} error=${error} />`;
 
-  /** @type {import('../../types').CartReminderTotals} */
+  /** @type {import('../../../browser/types').CartReminderTotals} */
   const { reminders, restored, orders, recovered } = data;
   const sums = recovered.length ? recovered : [{ amount: 0, currency: home.value }];
   const figures = [

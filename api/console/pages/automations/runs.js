@@ -1,20 +1,20 @@
 // What automations have done, and what keeps them from working.
 
 import { send, useList, useResource } from '../../lib/api.js';
-import { time } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
+import { time } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { Button } from '../../components/actions.js';
-import { Time, statusBadge } from '../../components/basic.js';
+import { Time, statusBadge } from '../../../browser/components/basic.js';
 import { useWrite } from '../../components/edit.js';
 import { Card, UnloadedCard } from '../../components/page.js';
 import { Banner, Reason } from '../../components/state.js';
-import { Timeline } from '../../components/timeline.js';
+import { Timeline } from '../../../browser/components/timeline.js';
 import { actions, obstacleText, reasons, runStatuses, stepText } from './words.js';
 
-/** @typedef {import('../../types').ListedAutomationRun} Run */
+/** @typedef {import('../../../browser/types').ListedAutomationRun} Run */
 
 const FIRST_RUNS = 10;
 const RUNS_MAX = 200;
@@ -54,7 +54,7 @@ export function RunsCard({ title, query }) {
 function RunRow({ run, hasName, isInOrder }) {
   const hasFailed = run.status === 'FAILED';
   const steps = run.steps.map(({ step, at }) => ({ icon: actions()[step.action].icon, what: stepText(step), at }));
-  /** @type {import('../../types').ListedAutomation[]} */
+  /** @type {import('../../../browser/types').ListedAutomation[]} */
   const all = useList(isInOrder && !hasFailed && '/automations').data?.data ?? [];
   const obstacle = all.find(one => one.id === run.automation_id)?.obstacle;
   return html`
@@ -113,7 +113,7 @@ function Decisions({ runs }) {
   `;
 }
 
-/** @param {{ of?: import('../../types').ListedAutomation }} props */
+/** @param {{ of?: import('../../../browser/types').ListedAutomation }} props */
 export function Obstacle({ of }) {
   const { busy, problem, run } = useWrite();
   if (!of?.obstacle) return null;

@@ -1,11 +1,11 @@
 // The editor of an automation's steps.
 
 import { useList } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { may } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
-import { Icon, Tool } from '../../components/basic.js';
-import { Period, Text } from '../../components/fields.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Icon, Tool } from '../../../browser/components/basic.js';
+import { Period, Text } from '../../../browser/components/fields.js';
 import { Optional } from '../../components/inputs.js';
 import { Item, Menu } from '../../components/overlay.js';
 import { Card } from '../../components/page.js';

@@ -1,9 +1,9 @@
 // Automations to start from. Each is the body of a request, in the language of the console.
 
-import { digits, home } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
+import { digits, home } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
 
-/** @returns {Record<string, { about: string, automation: import('../../types').NewAutomation }>} */
+/** @returns {Record<string, { about: string, automation: import('../../../browser/types').NewAutomation }>} */
 export const templates = () => ({
   review: {
     about: t('Holds an order above an amount until you have checked it.'),

@@ -1,9 +1,9 @@
 // The names of the triggers, steps and outcomes of automations.
 
-import { period } from '../../lib/format.js';
-import { colon, t } from '../../lib/i18n.js';
+import { period } from '../../../browser/lib/format.js';
+import { colon, t } from '../../../browser/lib/i18n.js';
 
-/** @typedef {import('../../types').AutomationStep} Step */
+/** @typedef {import('../../../browser/types').AutomationStep} Step */
 
 export const CART_TRIGGER = 'cart.abandoned';
 
@@ -101,6 +101,6 @@ export const reasons = () => ({
   NO_COUPONS: t('Its coupons are used up, deleted or not available now.'),
 });
 
-/** @param {import('../../types').ListedAutomation} automation */
+/** @param {import('../../../browser/types').ListedAutomation} automation */
 export const obstacleText = ({ trigger, obstacle }) =>
   trigger === CART_TRIGGER && obstacle === 'NO_CHANNEL' ? t('The shop can’t send e-mail yet.') : reasons()[obstacle ?? ''];

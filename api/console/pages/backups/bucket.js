@@ -1,15 +1,15 @@
 // The bucket of the backups, and the dialog that connects one or replaces its key.
 
 import { send, useRefreshEvery } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { session } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { FormDialog } from '../../components/dialog-form.js';
 import { Card, Pairs } from '../../components/page.js';
 import { Banner } from '../../components/state.js';
 import { BucketFields, NEW_BUCKET, bucketAddress } from '../sinks/bucket.js';
 
-/** @typedef {import('../../types').BackupStatus} Status */
+/** @typedef {import('../../../browser/types').BackupStatus} Status */
 
 const POLL_MS = 3_000;
 

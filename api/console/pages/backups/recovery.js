@@ -1,12 +1,12 @@
 // The file that brings the shop back on an empty host.
 
 import { send, useResource } from '../../lib/api.js';
-import { download } from '../../lib/browser.js';
-import { time } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
+import { download } from '../../../browser/lib/browser.js';
+import { time } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { session } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
-import { Icon } from '../../components/basic.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Icon } from '../../../browser/components/basic.js';
 import { useWrite } from '../../components/edit.js';
 import { Card, Pairs, UnloadedCard } from '../../components/page.js';
 import { Banner, Reason } from '../../components/state.js';
@@ -23,7 +23,7 @@ export default function RecoveryFile() {
   const { busy, problem, run } = useWrite(() => {});
   if (!data) return html`<${UnloadedCard} error=${error} rows=${2} />`;
 
-  const state = /** @type {import('../../types').RecoveryFileState} */ (data);
+  const state = /** @type {import('../../../browser/types').RecoveryFileState} */ (data);
   const isOwner = session.value?.staff.role === 'OWNER';
   const hasStore = state.status !== 'NO_STORE';
   const isNextStep = state.status !== 'SAVED' && !state.is_on_data_disk;

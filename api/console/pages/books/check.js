@@ -1,21 +1,21 @@
 // One check of the books, with its differences.
 
 import { useRefreshEvery, useResource } from '../../lib/api.js';
-import { money, number, time } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
+import { money, number, time } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { isInUse } from '../../lib/places.js';
-import { href } from '../../lib/router.js';
+import { href } from '../../../browser/lib/router.js';
 import { checkStatuses } from '../../lib/stock-control.js';
-import { html } from '../../lib/ui.js';
-import { OrderNo, statusBadge } from '../../components/basic.js';
+import { html } from '../../../browser/lib/ui.js';
+import { OrderNo, statusBadge } from '../../../browser/components/basic.js';
 import { logEntry } from '../../components/log-entry.js';
 import { Card, Page, Pairs, UnloadedPage } from '../../components/page.js';
 import { Principal } from '../../components/payments.js';
 import { Banner } from '../../components/state.js';
 
-/** @typedef {import('../../types').BooksCheck} BooksCheck */
-/** @typedef {import('../../types').BooksResult} BooksResult */
-/** @typedef {import('../../types').BooksDifference} BooksDifference */
+/** @typedef {import('../../../browser/types').BooksCheck} BooksCheck */
+/** @typedef {import('../../../browser/types').BooksResult} BooksResult */
+/** @typedef {import('../../../browser/types').BooksDifference} BooksDifference */
 
 /** Interval at which a running check is read, in ms. */
 const POLL_MS = 1_000;

@@ -1,12 +1,12 @@
 // The products that buyers see in a category, sorted by dragging or with buttons.
 
 import { useList } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html, useRef, useState } from '../../lib/ui.js';
-import { Thumb, Tool } from '../../components/basic.js';
-import { Text } from '../../components/fields.js';
+import { html, useRef, useState } from '../../../browser/lib/ui.js';
+import { Thumb, Tool } from '../../../browser/components/basic.js';
+import { Text } from '../../../browser/components/fields.js';
 import { Card, UnloadedCard } from '../../components/page.js';
 import { Empty } from '../../components/state.js';
 

@@ -1,7 +1,7 @@
 // The types of events: their groups, names and icons.
 
-import { t } from '../../lib/i18n.js';
-import { ORDER_EVENTS } from '../../lib/orders.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { ORDER_EVENTS } from '../../../browser/lib/orders.js';
 import {
   PAYMENT_EVENTS,
   RECONCILIATION_EVENTS,
@@ -10,7 +10,7 @@ import {
   REVERSAL_EVENTS,
   reversalStatuses,
 } from '../../lib/payments.js';
-import { href } from '../../lib/router.js';
+import { href } from '../../../browser/lib/router.js';
 import { SHIPMENT_EVENTS } from '../../components/shipping.js';
 import { moveEventNames, RESERVATION_EVENTS, TRANSFER_EVENTS } from '../stock/statuses.js';
 import { CASE_EVENTS, caseStatuses } from '../aftersales/words.js';

@@ -1,12 +1,12 @@
 // The conditions that can be clicked together. Only the expression is stored, and the rows are read from it.
 
-import { t } from '../../lib/i18n.js';
+import { t } from '../../../browser/lib/i18n.js';
 
 /**
  * In a pattern, `$` stands for the value as JSON. `input` names its field, or lists its options.
  * @typedef {[pattern: string, label: string, input?: string | string[]]} Clause
  * @typedef {{ pattern: string, value: any }} Row
- * @typedef {import('../../types').ConditionVariable} Variable
+ * @typedef {import('../../../browser/types').ConditionVariable} Variable
  */
 
 /** A promotion has minimums of its own, for which the cart tells buyers how much is missing. */

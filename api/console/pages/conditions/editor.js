@@ -1,12 +1,12 @@
 // The field for a condition: rows to click together, or the expression itself.
 
 import { useList, useResource } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
-import { countries, placeName } from '../../lib/regions.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { countries, placeName } from '../../../browser/lib/regions.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { paymentMethods } from '../../components/choices.js';
-import { Parsed, Segments, Select, Text } from '../../components/fields.js';
+import { Parsed, Segments, Select, Text } from '../../../browser/components/fields.js';
 import { Chips, Count, Minor, Optional, Rows } from '../../components/inputs.js';
 import { Loading } from '../../components/state.js';
 import { clausesFor, expressionOf, rowFault, rowsOf } from './clauses.js';

@@ -1,15 +1,15 @@
 // Shows what a condition or an automation would have done to the orders of the last year.
 
 import { calculate } from '../../lib/api.js';
-import { clock, money, number } from '../../lib/format.js';
-import { comma, t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
-import { html, useEffect, useState } from '../../lib/ui.js';
+import { clock, money, number } from '../../../browser/lib/format.js';
+import { comma, t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
+import { html, useEffect, useState } from '../../../browser/lib/ui.js';
 import { Button } from '../../components/actions.js';
 import { Meter, Pairs } from '../../components/page.js';
 import { Reason } from '../../components/state.js';
 
-/** @typedef {import('../../types').ConditionTrialResult} Result */
+/** @typedef {import('../../../browser/types').ConditionTrialResult} Result */
 /** @typedef {(cursor: string | null, signal: AbortSignal) => Promise<{ body: Result }>} TrialPage */
 
 const YEAR_MS = 365 * 86_400_000;

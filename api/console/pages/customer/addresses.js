@@ -1,19 +1,19 @@
 // The saved addresses of a customer.
 
 import { send } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
-import { addressText } from '../../lib/regions.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { addressText } from '../../../browser/lib/regions.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { AddressFields, AddressLines } from '../../components/address.js';
-import { Tool } from '../../components/basic.js';
+import { Tool } from '../../../browser/components/basic.js';
 import { useSetting } from '../../components/choices.js';
 import { FormDialog } from '../../components/dialog-form.js';
-import { Check } from '../../components/fields.js';
+import { Check } from '../../../browser/components/fields.js';
 import { AddButton } from '../../components/inputs.js';
 import { Card } from '../../components/page.js';
 
-/** @param {{ customer: import('../../types').Customer }} props */
+/** @param {{ customer: import('../../../browser/types').Customer }} props */
 export function Addresses({ customer: { id: customerId, name, phone, addresses = [] } }) {
   const [editing, edit] = useState(/** @type {any} */ (null));
   const [removing, remove] = useState(/** @type {any} */ (null));

@@ -1,18 +1,18 @@
 // Whether a customer is an agent, or which agent has invited the customer.
 
 import { send } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { isInUse } from '../../lib/places.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { Button } from '../../components/actions.js';
 import { AgentField, AgentLink, agentStatuses, isApproved, useAgent } from '../../components/agents.js';
-import { statusBadge, Tool } from '../../components/basic.js';
+import { statusBadge, Tool } from '../../../browser/components/basic.js';
 import { FormDialog } from '../../components/dialog-form.js';
 import { Card, Pairs } from '../../components/page.js';
 import { NewAgent } from '../agents/steps.js';
 
-/** @param {{ customer: import('../../types').Customer }} props */
+/** @param {{ customer: import('../../../browser/types').Customer }} props */
 export function AgentCard({ customer }) {
   const [doing, setDoing] = useState(/** @type {'appoint' | 'bind' | null} */ (null));
   const close = () => setDoing(null);

@@ -1,15 +1,15 @@
 // The dialog that adds a customer.
 
 import { get, send } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
-import { html, useRef } from '../../lib/ui.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html, useRef } from '../../../browser/lib/ui.js';
 import { FormDialog } from '../../components/dialog-form.js';
-import { Text } from '../../components/fields.js';
+import { Text } from '../../../browser/components/fields.js';
 
 /** Returns the field that a searched text belongs in. @param {string} text */
 const fieldOf = text => (text.includes('@') ? 'email' : /^[\d\s()+-]{5,}$/.test(text) ? 'phone' : 'name');
 
-/** @param {{ typed?: string, onAdded: (customer: import('../../types').Customer) => void, onClose: () => void }} props */
+/** @param {{ typed?: string, onAdded: (customer: import('../../../browser/types').Customer) => void, onClose: () => void }} props */
 export function NewCustomer({ typed = '', onAdded, onClose }) {
   // Without an e-mail address it takes two writes. If the second fails, the next attempt continues with the same account.
   const account = useRef('');

@@ -1,19 +1,19 @@
 // What staff have written down about a customer.
 
 import { send, useList } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
-import { Time, Tool } from '../../components/basic.js';
+import { html, useState } from '../../../browser/lib/ui.js';
+import { Time, Tool } from '../../../browser/components/basic.js';
 import { FormDialog } from '../../components/dialog-form.js';
 import { useWrite } from '../../components/edit.js';
-import { Text } from '../../components/fields.js';
+import { Text } from '../../../browser/components/fields.js';
 import { Card } from '../../components/page.js';
 import { Reason } from '../../components/state.js';
 
 /** @typedef {{ id: string, version: number, text: string, author: string, created_at: string }} Note */
 
-/** @param {{ customer: import('../../types').Customer }} props */
+/** @param {{ customer: import('../../../browser/types').Customer }} props */
 export function Notes({ customer }) {
   const path = `/customers/${customer.id}/notes`;
   const { data, error } = useList(path);

@@ -1,11 +1,11 @@
 // The columns of a list of one account's orders.
 
-import { comma, t } from '../../lib/i18n.js';
-import { html } from '../../lib/ui.js';
-import { Money, OrderNo, Time } from '../../components/basic.js';
+import { comma, t } from '../../../browser/lib/i18n.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Money, OrderNo, Time } from '../../../browser/components/basic.js';
 import { ListedBadge } from '../order/status.js';
 
-/** @typedef {import('../../types').Order} Order */
+/** @typedef {import('../../../browser/types').Order} Order */
 
 export const orderColumns = () => [
   {

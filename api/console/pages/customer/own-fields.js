@@ -1,22 +1,22 @@
 // The own fields of a customer.
 
 import { send } from '../../lib/api.js';
-import { fieldText } from '../../lib/field-text.js';
-import { comma, t } from '../../lib/i18n.js';
+import { fieldText } from '../../../browser/lib/field-text.js';
+import { comma, t } from '../../../browser/lib/i18n.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
-import { Tool } from '../../components/basic.js';
+import { html, useState } from '../../../browser/lib/ui.js';
+import { Tool } from '../../../browser/components/basic.js';
 import { FormDialog } from '../../components/dialog-form.js';
-import { valueIn } from '../../components/own-field.js';
+import { valueIn } from '../../../browser/components/own-field.js';
 import { FieldValues, useOwnFields } from '../../components/own-fields.js';
 import { Card } from '../../components/page.js';
 
-/** @typedef {import('../../components/own-field.js').Values} Values */
+/** @typedef {import('../../../browser/components/own-field.js').Values} Values */
 
 /** @param {unknown} value */
 const textOf = value => (value === true ? t('yes') : [value ?? '–'].flat().join(comma()));
 
-/** @param {{ customer: import('../../types').Customer }} props */
+/** @param {{ customer: import('../../../browser/types').Customer }} props */
 export function CustomerFields({ customer: { id, fields: stored = {} } }) {
   const fields = useOwnFields('customer');
   const [opened, open] = useState(/** @type {Values | null} */ (null));

@@ -1,19 +1,19 @@
 // Export and erasure of a customer's personal data.
 
 import { get, send, useResource } from '../../lib/api.js';
-import { download } from '../../lib/browser.js';
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
+import { download } from '../../../browser/lib/browser.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
-import { Time } from '../../components/basic.js';
+import { html, useState } from '../../../browser/lib/ui.js';
+import { Time } from '../../../browser/components/basic.js';
 import { useWrite } from '../../components/edit.js';
 import { Confirm } from '../../components/overlay.js';
 import { Card } from '../../components/page.js';
 import { customerName } from '../../components/past-orders.js';
 import { Reason } from '../../components/state.js';
 
-/** @typedef {import('../../types').Customer} Customer */
+/** @typedef {import('../../../browser/types').Customer} Customer */
 
 /** @param {{ customer: Customer }} props */
 export function PersonalData({ customer }) {

@@ -1,15 +1,15 @@
 // A customer's contact data, sign-in, level and coupons.
 
 import { send, useResource } from '../../lib/api.js';
-import { readableEmail } from '../../lib/email.js';
-import { t } from '../../lib/i18n.js';
+import { readableEmail } from '../../../browser/lib/email.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
-import { Badge, Copy, Icon, Time } from '../../components/basic.js';
+import { html, useState } from '../../../browser/lib/ui.js';
+import { Badge, Copy, Icon, Time } from '../../../browser/components/basic.js';
 import { useLevels } from '../../components/choices.js';
 import { CouponBadge, Issue, Revoke } from '../../components/coupons.js';
 import { FormDialog } from '../../components/dialog-form.js';
-import { Check, Text } from '../../components/fields.js';
+import { Check, Text } from '../../../browser/components/fields.js';
 import { AddButton, Optional } from '../../components/inputs.js';
 import { Item, Menu } from '../../components/overlay.js';
 import { Card, Pairs } from '../../components/page.js';
@@ -17,7 +17,7 @@ import { scheduleText } from '../../components/rule.js';
 import { Secret } from '../../components/secret.js';
 import { Banner, Reason } from '../../components/state.js';
 
-/** @typedef {{ customer: import('../../types').Customer }} Props */
+/** @typedef {{ customer: import('../../../browser/types').Customer }} Props */
 
 /** Number of recipients that the warning about a shared guest names. */
 const RECIPIENTS_MAX = 5;
@@ -37,7 +37,7 @@ function EditButton({ customer }) {
   `;
 }
 
-/** @param {import('../../types').Customer} customer */
+/** @param {import('../../../browser/types').Customer} customer */
 function typeOf({ registration, needs_password, email_verified, imported }) {
   if (needs_password && !email_verified) return imported ? t('From the old shop') : t('Added by the shop');
   return registration ? { REGISTERED: t('Registered'), GUEST: t('Guest') }[registration] : t('Added by the shop');
@@ -99,7 +99,7 @@ export const Profile = ({
   <//>
 `;
 
-/** @param {import('../../types').Identity} identity */
+/** @param {import('../../../browser/types').Identity} identity */
 function wayOf({ kind, phone, app_id, provider_name }) {
   if (kind === 'OIDC') return [t('Single sign-on'), provider_name ?? app_id];
   if (kind === 'ALIPAY') return [t('Alipay'), app_id ?? t('Mini program')];
@@ -109,7 +109,7 @@ function wayOf({ kind, phone, app_id, provider_name }) {
 /** The number, the apps and the providers with which the customer signs in. @param {Props} props */
 export function Identities({ customer }) {
   const { data, error } = useResource(`/customers/${customer.id}/identities`);
-  /** @type {import('../../types').Identity[]} */
+  /** @type {import('../../../browser/types').Identity[]} */
   const all = data?.data ?? [];
   if (!all.length && !error) return null;
   return html`
@@ -139,7 +139,7 @@ export function Coupons({ customer }) {
       end=${mayIssue && html`<${AddButton} onClick=${() => setIssuing(true)}>${t('Issue')}<//>`}>
       <${Reason} of=${error} />
       ${data?.data.length === 0 && html`<p class="card-part small dim">${t('No coupons yet')}</p>`}
-      ${data?.data.map((/** @type {import('../../types').Coupon} */ one) => html`
+      ${data?.data.map((/** @type {import('../../../browser/types').Coupon} */ one) => html`
         <div class="card-part line" key=${one.id}>
           <span class="two-lines small">
             <code title=${one.code}>${one.code}</code>
@@ -158,7 +158,7 @@ export function Coupons({ customer }) {
 
 /** All who have typed an address share its guest. @param {Props} props */
 function Recipients({ customer }) {
-  /** @type {import('../../types').Order[]} */
+  /** @type {import('../../../browser/types').Order[]} */
   const orders = useResource(may('orders:read') && '/orders', { user_id: customer.id, limit: 200 }).data?.data ?? [];
   const recipients = new Set(
     orders.map(({ address }) => [address?.name, address?.line1, address?.city].filter(Boolean).join(', ')).filter(Boolean),

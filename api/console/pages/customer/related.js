@@ -1,10 +1,10 @@
 // The other accounts with a customer's e-mail address.
 
 import { useResource } from '../../lib/api.js';
-import { money } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
-import { html } from '../../lib/ui.js';
+import { money } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
+import { html } from '../../../browser/lib/ui.js';
 import { Card } from '../../components/page.js';
 import { customerName } from '../../components/past-orders.js';
 

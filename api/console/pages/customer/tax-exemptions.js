@@ -1,15 +1,15 @@
 // The places in which a customer pays no tax.
 
 import { send } from '../../lib/api.js';
-import { now, time } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { placeName } from '../../lib/regions.js';
+import { now, time } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { placeName } from '../../../browser/lib/regions.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
-import { Tool } from '../../components/basic.js';
+import { html, useState } from '../../../browser/lib/ui.js';
+import { Tool } from '../../../browser/components/basic.js';
 import { useSetting } from '../../components/choices.js';
 import { FormDialog } from '../../components/dialog-form.js';
-import { Select, Text } from '../../components/fields.js';
+import { Select, Text } from '../../../browser/components/fields.js';
 import { AddButton, Moment } from '../../components/inputs.js';
 import { Card } from '../../components/page.js';
 
@@ -25,7 +25,7 @@ function taxedPlaces({ members, collects_in, needs_registration }, home) {
   return [...new Set(needs_registration ? [...registered, home] : [home, ...registered, ...members])];
 }
 
-/** @param {{ customer: import('../../types').Customer }} props */
+/** @param {{ customer: import('../../../browser/types').Customer }} props */
 export function TaxExemptions({ customer: { id, registration, tax_exemptions: all = [] } }) {
   const [isAdding, setAdding] = useState(false);
   const [removing, remove] = useState(/** @type {any} */ (null));

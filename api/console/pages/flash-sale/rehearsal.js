@@ -1,22 +1,22 @@
 // Starts a rehearsal of a flash sale, and shows the report of the latest one.
 
 import { send, useRefreshEvery, useResource } from '../../lib/api.js';
-import { money, number, time } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { html, useState } from '../../lib/ui.js';
-import { Icon } from '../../components/basic.js';
+import { money, number, time } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html, useState } from '../../../browser/lib/ui.js';
+import { Icon } from '../../../browser/components/basic.js';
 import { FormDialog } from '../../components/dialog-form.js';
 import { useWrite } from '../../components/edit.js';
 import { Count } from '../../components/inputs.js';
 import { Card, Meter, Pairs } from '../../components/page.js';
 import { Banner, Reason } from '../../components/state.js';
 
-/** @typedef {import('../../types').Rehearsal} Rehearsal */
-/** @typedef {import('../../types').RehearsalReport} Report */
+/** @typedef {import('../../../browser/types').Rehearsal} Rehearsal */
+/** @typedef {import('../../../browser/types').RehearsalReport} Report */
 
 const POLL_MS = 1_000;
 
-/** @param {{ rule: import('../../types').FlashSale }} props */
+/** @param {{ rule: import('../../../browser/types').FlashSale }} props */
 export function RehearseButton({ rule }) {
   const [isOpen, setOpen] = useState(false);
   const path = `/flash-sales/${rule.id}`;
@@ -113,7 +113,7 @@ function remarks({ assumptions, yielded }) {
   return assumptions.map(one => texts[one]).concat(yielded ? t('Real buyers had priority, so the times may be too long.') : []);
 }
 
-/** @param {import('../../types').RehearsalFailure} failure @returns {string} */
+/** @param {import('../../../browser/types').RehearsalFailure} failure @returns {string} */
 function failureName({ code, detail }) {
   /** @type {Record<string, string>} */
   const names = {

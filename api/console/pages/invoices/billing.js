@@ -1,18 +1,18 @@
 // The billing data of an order: its dialogs, and its request for a 发票.
 
 import { send } from '../../lib/api.js';
-import { money } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { html } from '../../lib/ui.js';
+import { money } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html } from '../../../browser/lib/ui.js';
 import { AddressFields } from '../../components/address.js';
-import { Badge, Copy } from '../../components/basic.js';
+import { Badge, Copy } from '../../../browser/components/basic.js';
 import { FormDialog } from '../../components/dialog-form.js';
-import { Check, Select, Text } from '../../components/fields.js';
+import { Check, Select, Text } from '../../../browser/components/fields.js';
 import { Pairs } from '../../components/page.js';
 import { Banner } from '../../components/state.js';
 
-/** @typedef {import('../../types').OrderBilling & { version?: number, order: NonNullable<import('../../types').OrderBilling['order']> }} Billing */
-/** @typedef {import('../../types').FapiaoTitle} FapiaoTitle */
+/** @typedef {import('../../../browser/types').OrderBilling & { version?: number, order: NonNullable<import('../../../browser/types').OrderBilling['order']> }} Billing */
+/** @typedef {import('../../../browser/types').FapiaoTitle} FapiaoTitle */
 /** @typedef {import('../../components/form.js').Binder} Binder */
 
 /** @returns {Record<string, string>} */
@@ -120,7 +120,7 @@ export const BillingDialog = ({ billing, delivery, hasInvoice, hasFapiao, onClos
   <//>
 `;
 
-/** @param {{ invoice: import('../../types').Invoice, billing: Billing, delivery?: object, onClose: () => void }} props */
+/** @param {{ invoice: import('../../../browser/types').Invoice, billing: Billing, delivery?: object, onClose: () => void }} props */
 export const CorrectDialog = ({ invoice, billing, delivery, onClose }) => html`
   <${FormDialog}
     title=${t('Correct invoice {no}', { no: invoice.number })}

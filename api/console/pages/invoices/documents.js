@@ -1,14 +1,14 @@
 // How lists and orders show an invoice or a credit note.
 
 import { get } from '../../lib/api.js';
-import { download } from '../../lib/browser.js';
-import { time } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { html } from '../../lib/ui.js';
-import { Tool } from '../../components/basic.js';
-import { toast } from '../../components/toast.js';
+import { download } from '../../../browser/lib/browser.js';
+import { time } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Tool } from '../../../browser/components/basic.js';
+import { toast } from '../../../browser/components/toast.js';
 
-/** @typedef {import('../../types').Invoice} Invoice */
+/** @typedef {import('../../../browser/types').Invoice} Invoice */
 
 /** @param {string} day such as 2026-11-20 */
 export const dayText = day => time(day, { dateStyle: 'medium', timeZone: 'UTC' });

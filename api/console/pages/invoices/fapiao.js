@@ -1,10 +1,10 @@
 // The orders whose buyers want a 发票. Only the tax system issues one; staff record its number.
 
-import { t } from '../../lib/i18n.js';
-import { href, route } from '../../lib/router.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href, route } from '../../../browser/lib/router.js';
 import { mayInvoice } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
-import { Money } from '../../components/basic.js';
+import { html, useState } from '../../../browser/lib/ui.js';
+import { Money } from '../../../browser/components/basic.js';
 import { Export, pageFilters } from '../../components/export.js';
 import { Empty } from '../../components/state.js';
 import { DataTable } from '../../components/table.js';

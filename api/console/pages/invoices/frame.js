@@ -1,22 +1,22 @@
 // The frame of the pages of invoices, and the way out when a restore has stopped them.
 
 import { send, useResource } from '../../lib/api.js';
-import { home } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
+import { home } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
 import { may, maySeeInvoiceCounter, session } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
-import { Icon } from '../../components/basic.js';
+import { html, useState } from '../../../browser/lib/ui.js';
+import { Icon } from '../../../browser/components/basic.js';
 import { FormDialog } from '../../components/dialog-form.js';
-import { Check, Text } from '../../components/fields.js';
+import { Check, Text } from '../../../browser/components/fields.js';
 import { Rows } from '../../components/inputs.js';
 import { Page, Tabs } from '../../components/page.js';
 import { Banner } from '../../components/state.js';
 
-/** @returns {import('../../types').InvoiceSettings | undefined} */
+/** @returns {import('../../../browser/types').InvoiceSettings | undefined} */
 export const useInvoiceSettings = () => useResource(may('settings:read') && '/config/invoices').data;
 
-/** @returns {import('../../types').InvoiceCounter | undefined} */
+/** @returns {import('../../../browser/types').InvoiceCounter | undefined} */
 export const useInvoiceCounter = () => useResource(maySeeInvoiceCounter() && '/invoices/counter').data;
 
 /** @param {{ path: string, actions?: any, children: any }} props `path` is that of the API. */
@@ -67,7 +67,7 @@ export function HeldNotice() {
   `;
 }
 
-/** @param {{ counter: import('../../types').InvoiceCounter, onClose: () => void }} props */
+/** @param {{ counter: import('../../../browser/types').InvoiceCounter, onClose: () => void }} props */
 const ResumeDialog = ({ counter, onClose }) => html`
   <${FormDialog}
     title=${t('Resume invoices')}

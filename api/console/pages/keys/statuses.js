@@ -1,6 +1,6 @@
 // The statuses of the keyring's keys in words.
 
-import { t } from '../../lib/i18n.js';
+import { t } from '../../../browser/lib/i18n.js';
 
 /** @returns {Record<string, string>} */
 export const keyStatuses = () => ({

@@ -1,6 +1,6 @@
 // The names of ledger accounts.
 
-import { t } from '../../lib/i18n.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { methodName } from '../../components/payments.js';
 
 /** @param {string} account such as provider_clearing:wechat */

@@ -1,13 +1,13 @@
 // The postings of the ledger, the newest first.
 
-import { money } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { route } from '../../lib/router.js';
+import { money } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { route } from '../../../browser/lib/router.js';
 import { isTechnical } from '../../lib/technical.js';
-import { html } from '../../lib/ui.js';
+import { html } from '../../../browser/lib/ui.js';
 import { AgentLink } from '../../components/agents.js';
 import { actorName } from '../../components/actor.js';
-import { Time } from '../../components/basic.js';
+import { Time } from '../../../browser/components/basic.js';
 import { Index } from '../../components/log-entry.js';
 import { Export, pageFilters } from '../../components/export.js';
 import { Page } from '../../components/page.js';
@@ -15,7 +15,7 @@ import { orderLink, pageOfDocument } from '../../components/payments.js';
 import { DataTable } from '../../components/table.js';
 import { accountName } from './accounts.js';
 
-/** @typedef {import('../../types').LedgerEntry} Entry */
+/** @typedef {import('../../../browser/types').LedgerEntry} Entry */
 
 /** @param {Entry} entry */
 const legs = entry => html`

@@ -1,9 +1,9 @@
 // Signing in with a second factor or at an identity provider. Only people who need it load it.
 
 import { fieldFault } from '../../lib/faults.js';
-import { t } from '../../lib/i18n.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { ask, begin, challenge } from '../../lib/session.js';
-import { html, signal, useEffect, useState } from '../../lib/ui.js';
+import { html, signal, useEffect, useState } from '../../../browser/lib/ui.js';
 import { AppSetup, CodeField, RecoveryCodes } from '../../components/second-factor.js';
 import { Banner, Loading } from '../../components/state.js';
 import Login, { Step } from '../login.js';
@@ -11,11 +11,11 @@ import { leaveFor, pageAfterProvider } from './provider-visit.js';
 
 // A change of the language mounts the page again, and these must outlast that.
 /** The session that begins when its recovery codes are saved. */
-const enrolled = signal(/** @type {import('../../types').SignedIn | null} */ (null));
+const enrolled = signal(/** @type {import('../../../browser/types').SignedIn | null} */ (null));
 const failure = signal(/** @type {any} */ (null));
 let isVisiting = false;
 
-/** @param {import('../../types').SignedIn} [signedIn] without it, the person begins again */
+/** @param {import('../../../browser/types').SignedIn} [signedIn] without it, the person begins again */
 function finish(signedIn) {
   if (signedIn) begin(signedIn);
   if (location.search) return location.replace(pageAfterProvider());

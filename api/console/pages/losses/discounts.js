@@ -1,17 +1,17 @@
 // The orders that have saved the most at the sale.
 
 import { useResource } from '../../lib/api.js';
-import { money, number } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { href, route } from '../../lib/router.js';
-import { html } from '../../lib/ui.js';
-import { Money, Time } from '../../components/basic.js';
+import { money, number } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href, route } from '../../../browser/lib/router.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Money, Time } from '../../../browser/components/basic.js';
 import { Figure } from '../../components/page.js';
 import { Empty } from '../../components/state.js';
 import { DataTable } from '../../components/table.js';
 import { LossesFrame, chosenPeriod, orderColumns, unvaluedGoods } from './frame.js';
 
-/** @typedef {import('../../types').DiscountedOrder} DiscountedOrder */
+/** @typedef {import('../../../browser/types').DiscountedOrder} DiscountedOrder */
 
 const PATH = '/reports/discounts';
 const PAGE_ROWS = 50;
@@ -52,7 +52,7 @@ const columns = () => [
 
 export default function Discounts() {
   const [period, { cursor }] = [chosenPeriod(), route.value.query];
-  /** The table makes the same request, so both share it. @type {import('../../types').DiscountReport | undefined} */
+  /** The table makes the same request, so both share it. @type {import('../../../browser/types').DiscountReport | undefined} */
   const report = useResource(PATH, { limit: PAGE_ROWS, cursor, ...period }).data;
   return html`
     <${LossesFrame}

@@ -1,11 +1,11 @@
 // The frame of the reports of losses and discounts: their period and their tabs.
 
-import { money, today } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { route, setQuery } from '../../lib/router.js';
-import { html } from '../../lib/ui.js';
-import { OrderNo, Time } from '../../components/basic.js';
-import { Text } from '../../components/fields.js';
+import { money, today } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { route, setQuery } from '../../../browser/lib/router.js';
+import { html } from '../../../browser/lib/ui.js';
+import { OrderNo, Time } from '../../../browser/components/basic.js';
+import { Text } from '../../../browser/components/fields.js';
 import { Page, Tabs } from '../../components/page.js';
 import { Banner } from '../../components/state.js';
 
@@ -42,7 +42,7 @@ export const orderColumns = time => [
 
 /**
  * Describes the goods that the amounts of a row or a total understate.
- * @param {Pick<import('../../types').DiscountTotal, 'foreign_goods' | 'unpriced_units'>} row
+ * @param {Pick<import('../../../browser/types').DiscountTotal, 'foreign_goods' | 'unpriced_units'>} row
  */
 export const unvaluedGoods = ({ foreign_goods: foreign, unpriced_units: units }) =>
   [

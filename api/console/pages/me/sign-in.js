@@ -1,18 +1,18 @@
 // The second factor of the person who is signed in, and the linked accounts at identity providers.
 
 import { send, useResource } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { begin, session } from '../../lib/session.js';
-import { html, signal, useState } from '../../lib/ui.js';
-import { Badge } from '../../components/basic.js';
-import { Dialog } from '../../components/dialog.js';
+import { html, signal, useState } from '../../../browser/lib/ui.js';
+import { Badge } from '../../../browser/components/basic.js';
+import { Dialog } from '../../../browser/components/dialog.js';
 import { FormDialog } from '../../components/dialog-form.js';
-import { Text } from '../../components/fields.js';
+import { Text } from '../../../browser/components/fields.js';
 import { Card, UnloadedCard } from '../../components/page.js';
 import { AppSetup, CodeField, RecoveryCodes } from '../../components/second-factor.js';
 import { leaveFor } from '../login/provider-visit.js';
 
-/** @typedef {import('../../types').MySignIn} MySignIn */
+/** @typedef {import('../../../browser/types').MySignIn} MySignIn */
 /** @typedef {import('../../components/form.js').Binder} Binder */
 
 /** New recovery codes. A setup replaces the session, which may mount the page again. */
@@ -64,7 +64,7 @@ function Confirmed({ own, label, path, onDone }) {
 
 /** @param {{ own: MySignIn }} props */
 function SecondFactor({ own }) {
-  const [setup, setSetup] = useState(/** @type {import('../../types').SecondFactorSetup | null} */ (null));
+  const [setup, setSetup] = useState(/** @type {import('../../../browser/types').SecondFactorSetup | null} */ (null));
   const [isOn, left] = [own.has_second_factor, own.recovery_codes_left];
   const show = (/** @type {{ recovery_codes?: string[] }} */ reply) => (fresh.value = reply.recovery_codes);
   /** @param {{ code: string }} values */
@@ -118,7 +118,7 @@ function SecondFactor({ own }) {
 
 /** @param {{ own: MySignIn }} props */
 function LinkedAccounts({ own }) {
-  /** @type {import('../../types').SignInProviders | undefined} */
+  /** @type {import('../../../browser/types').SignInProviders | undefined} */
   const offered = useResource('/auth/oidc/providers').data;
   if (!offered?.redirect_uri || !offered.data.length) return null;
   // The cookie of the visit must be one of the host to which the provider returns.

@@ -1,13 +1,13 @@
 // Where a manual order goes, and how. What staff have not chosen follows the customer's latest delivery.
 
 import { useResource } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
-import { addressText } from '../../lib/regions.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { addressText } from '../../../browser/lib/regions.js';
 import { useSkus } from '../../lib/skus.js';
-import { html } from '../../lib/ui.js';
+import { html } from '../../../browser/lib/ui.js';
 import { AddressFields } from '../../components/address.js';
 import { useShippingMethods } from '../../components/choices.js';
-import { Select } from '../../components/fields.js';
+import { Select } from '../../../browser/components/fields.js';
 import { Optional } from '../../components/inputs.js';
 
 /** The choices besides the entries of the customer's address book. */
@@ -19,14 +19,14 @@ const ORDERS_READ = 10;
 
 /**
  * Returns the `fields` of the purchase, the `view` that edits them, and whether a choice `isMissing`.
- * @param {{ values: any, field: import('../../components/form.js').Binder, customer?: import('../../types').Customer, isRestock: boolean }} draft
+ * @param {{ values: any, field: import('../../components/form.js').Binder, customer?: import('../../../browser/types').Customer, isRestock: boolean }} draft
  */
 export function useDelivery({ values, field, customer, isRestock }) {
   const ids = values.items.map((/** @type {{ sku_id: string }} */ item) => item.sku_id);
   const skus = useSkus(ids);
   const needsShipping = !isRestock && ids.some((/** @type {string} */ id) => skus[id]?.needs_shipping !== false);
   const methods = useShippingMethods();
-  /** @type {import('../../types').Order[]} */
+  /** @type {import('../../../browser/types').Order[]} */
   const orders =
     useResource(!!customer && '/orders', { user_id: customer?.id, sort: '-created_at', limit: ORDERS_READ }).data?.data ?? [];
   const latest = orders.find(order => order.user_id === customer?.id && order.address?.line1);

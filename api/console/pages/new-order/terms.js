@@ -1,8 +1,8 @@
 // What staff agree with the buyer of a new order: own prices, a discount and a shipping fee.
 
-import { t } from '../../lib/i18n.js';
-import { html } from '../../lib/ui.js';
-import { Check, Select, Text } from '../../components/fields.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Check, Select, Text } from '../../../browser/components/fields.js';
 import { Minor, Percent } from '../../components/inputs.js';
 import { Card } from '../../components/page.js';
 

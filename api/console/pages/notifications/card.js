@@ -1,11 +1,11 @@
 // The latest messages about an order, or to a customer.
 
 import { useResource } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
-import { statusBadge, Time } from '../../components/basic.js';
+import { html } from '../../../browser/lib/ui.js';
+import { statusBadge, Time } from '../../../browser/components/basic.js';
 import { Card } from '../../components/page.js';
 import { isPlanned, mediumNames, messageStatuses, obstacle, sceneName } from './words.js';
 
@@ -14,7 +14,7 @@ const MESSAGES_SHOWN = 5;
 /** @param {{ query: Record<string, string> }} props */
 export function MessagesCard({ query }) {
   const mayRead = may('notifications:read');
-  /** @type {import('../../types').Notification[]} */
+  /** @type {import('../../../browser/types').Notification[]} */
   const all = useResource(mayRead && '/notifications', query).data?.data ?? [];
   const shown = all.filter(one => one.customer_id && one.medium !== 'INBOX' && !isPlanned(one)).slice(0, MESSAGES_SHOWN);
   if (!shown.length) return null;

@@ -1,12 +1,12 @@
 // The dialog that adds or changes a channel. Secrets are only ever sent: the API never returns them.
 
 import { send } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { isInUse } from '../../lib/places.js';
 import { session } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
+import { html } from '../../../browser/lib/ui.js';
 import { FormDialog } from '../../components/dialog-form.js';
-import { Select, Text } from '../../components/fields.js';
+import { Select, Text } from '../../../browser/components/fields.js';
 import { Choices, Rows } from '../../components/inputs.js';
 import { KeyField } from '../settings/provider-account.js';
 import { CHANNELS } from './frame.js';

@@ -2,15 +2,15 @@
 
 import { send, useResource } from '../../lib/api.js';
 import { isLocal } from '../../lib/foreign.js';
-import { comma, t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
+import { comma, t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
 import { may, session } from '../../lib/session.js';
 import { lastError, useStuckMessages } from '../../lib/stuck-messages.js';
-import { html, useState } from '../../lib/ui.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { ActionButtons, Button } from '../../components/actions.js';
-import { Badge } from '../../components/basic.js';
+import { Badge } from '../../../browser/components/basic.js';
 import { FormDialog } from '../../components/dialog-form.js';
-import { Text } from '../../components/fields.js';
+import { Text } from '../../../browser/components/fields.js';
 import { AddButton } from '../../components/inputs.js';
 import { Card, Pairs, UnloadedCard } from '../../components/page.js';
 import { Banner, Empty } from '../../components/state.js';

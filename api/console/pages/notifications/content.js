@@ -1,8 +1,8 @@
 // A message as its recipient sees it.
 
-import { t } from '../../lib/i18n.js';
-import { html, useLayoutEffect, useRef, useState } from '../../lib/ui.js';
-import { Segments } from '../../components/fields.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html, useLayoutEffect, useRef, useState } from '../../../browser/lib/ui.js';
+import { Segments } from '../../../browser/components/fields.js';
 import { Card, Pairs } from '../../components/page.js';
 
 /**

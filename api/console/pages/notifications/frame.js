@@ -1,16 +1,16 @@
 // The frame of the log, the channels and the templates, with what keeps messages from being sent.
 
 import { useList, useResource } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
 import { useStuckMessages } from '../../lib/stuck-messages.js';
-import { html } from '../../lib/ui.js';
+import { html } from '../../../browser/lib/ui.js';
 import { Page, Tabs } from '../../components/page.js';
 import { Banner } from '../../components/state.js';
 import { MissedBanner, ResendButton } from './missed.js';
 
-/** @typedef {import('../../types').NotificationChannel} Channel */
+/** @typedef {import('../../../browser/types').NotificationChannel} Channel */
 
 export const CHANNELS = '/notification-channels';
 

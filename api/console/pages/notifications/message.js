@@ -1,13 +1,13 @@
 // One message: what it says, what became of it, and sending it again.
 
 import { send, useResource } from '../../lib/api.js';
-import { number } from '../../lib/format.js';
-import { shopLanguages, t } from '../../lib/i18n.js';
-import { go, href } from '../../lib/router.js';
+import { number } from '../../../browser/lib/format.js';
+import { shopLanguages, t } from '../../../browser/lib/i18n.js';
+import { go, href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { Button } from '../../components/actions.js';
-import { statusBadge, Time } from '../../components/basic.js';
+import { statusBadge, Time } from '../../../browser/components/basic.js';
 import { FormDialog } from '../../components/dialog-form.js';
 import { Card, Page, Pairs, UnloadedPage } from '../../components/page.js';
 import { orderLink } from '../../components/payments.js';
@@ -19,7 +19,7 @@ import { mediumNames, messageStatuses, obstacle, recipientText, sceneName } from
 /** @param {{ id: string }} props */
 export default function MessagePage({ id }) {
   const path = `/notifications/${id}`;
-  /** @type {{ data?: import('../../types').Notification, error?: any }} */
+  /** @type {{ data?: import('../../../browser/types').Notification, error?: any }} */
   const { data: message, error } = useResource(path);
   const { channels = [] } = useChannels();
   const [isAsking, ask] = useState(false);

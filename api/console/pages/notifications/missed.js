@@ -1,12 +1,12 @@
 // The messages that have failed, and sending all of them again.
 
 import { send } from '../../lib/api.js';
-import { clock } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
+import { clock } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
 import { useMissedMessages } from '../../lib/stuck-messages.js';
-import { html, useState } from '../../lib/ui.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { Button } from '../../components/actions.js';
 import { FormDialog } from '../../components/dialog-form.js';
 import { Moment } from '../../components/inputs.js';
@@ -21,7 +21,7 @@ async function resendAll({ since }) {
   /** @type {string | null} */
   let before = null;
   do {
-    /** @type {import('../../types').ResentNotifications} */
+    /** @type {import('../../../browser/types').ResentNotifications} */
     const page = await send('POST', '/notifications/resend-failed', { since, before });
     count += page.resent;
     before = page.next_before;

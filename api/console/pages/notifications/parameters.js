@@ -1,8 +1,8 @@
 // The fields of a template that Aliyun, WeChat or Alipay has approved. A form keeps them as rows, the API as an object.
 
-import { t } from '../../lib/i18n.js';
-import { html } from '../../lib/ui.js';
-import { Text } from '../../components/fields.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Text } from '../../../browser/components/fields.js';
 import { Rows } from '../../components/inputs.js';
 
 /** @param {{ name: string, text: string }[]} rows */

@@ -1,6 +1,6 @@
 // The services that deliver messages, with the fields of their accounts.
 
-import { t } from '../../lib/i18n.js';
+import { t } from '../../../browser/lib/i18n.js';
 
 /** @typedef {{ name: string, label: string, help?: string, secret?: boolean, removable?: boolean, options?: string[][],
  *   isShown?: (settings: Record<string, string>) => boolean }} Setting */

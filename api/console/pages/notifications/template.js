@@ -1,16 +1,16 @@
 // The editor of the text of one scene, medium and language, beside its preview.
 
 import { send, useResource } from '../../lib/api.js';
-import { shopLanguages, t } from '../../lib/i18n.js';
-import { go } from '../../lib/router.js';
+import { shopLanguages, t } from '../../../browser/lib/i18n.js';
+import { go } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html, useRef } from '../../lib/ui.js';
+import { html, useRef } from '../../../browser/lib/ui.js';
 import { ActionButtons } from '../../components/actions.js';
-import { Badge } from '../../components/basic.js';
+import { Badge } from '../../../browser/components/basic.js';
 import { useQuote } from '../../components/bill.js';
 import { FormDialog } from '../../components/dialog-form.js';
 import { useEditor } from '../../components/edit.js';
-import { Select, Text } from '../../components/fields.js';
+import { Select, Text } from '../../../browser/components/fields.js';
 import { Group } from '../../components/inputs.js';
 import { Card, Page, UnloadedCard, UnloadedPage } from '../../components/page.js';
 import { Empty } from '../../components/state.js';
@@ -20,7 +20,7 @@ import { Parameters, parametersOf } from './parameters.js';
 import { TestDialog } from './test-dialog.js';
 import { allScenes, isMiniProgram, mediumNames } from './words.js';
 
-/** @typedef {import('../../types').SceneText} SceneText */
+/** @typedef {import('../../../browser/types').SceneText} SceneText */
 
 const TEMPLATES = '/notification-templates';
 

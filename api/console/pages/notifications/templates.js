@@ -2,19 +2,19 @@
 
 import { useResource } from '../../lib/api.js';
 import { isLocal } from '../../lib/foreign.js';
-import { shopLanguages, t } from '../../lib/i18n.js';
+import { shopLanguages, t } from '../../../browser/lib/i18n.js';
 import { isInUse } from '../../lib/places.js';
-import { EU } from '../../lib/regions.js';
-import { href, route, setQuery } from '../../lib/router.js';
+import { EU } from '../../../browser/lib/regions.js';
+import { href, route, setQuery } from '../../../browser/lib/router.js';
 import { session } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
-import { Icon } from '../../components/basic.js';
-import { Select } from '../../components/fields.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Icon } from '../../../browser/components/basic.js';
+import { Select } from '../../../browser/components/fields.js';
 import { Card, UnloadedCard } from '../../components/page.js';
 import { MessagesPage } from './frame.js';
 import { audienceNames, isAboutAgents, mediumNames, scenesByAudience } from './words.js';
 
-/** @param {import('../../types').SceneText} text */
+/** @param {import('../../../browser/types').SceneText} text */
 const link = ({ scene, medium, language, template }) => html`
   <a class="btn" data-size="s" key=${medium} href=${href(`/notifications/templates/${scene}/${medium}/${language}`)}>
     ${template && html`<${Icon} name="pencil" size="s" label=${t('Your own text')} />`}
@@ -22,7 +22,7 @@ const link = ({ scene, medium, language, template }) => html`
   </a>
 `;
 
-/** @param {string} scene @param {import('../../types').SceneText[]} texts */
+/** @param {string} scene @param {import('../../../browser/types').SceneText[]} texts */
 function isUsed(scene, texts) {
   if (isAboutAgents(scene)) return isInUse('AGENTS') || texts.some(one => one.scene === scene && one.template);
   return scene !== 'order.vat_kept' || EU.includes(session.value?.shop?.country ?? '');
@@ -30,7 +30,7 @@ function isUsed(scene, texts) {
 
 export default function Templates() {
   const { data, error } = useResource('/notification-templates', { language: route.value.query.language });
-  /** @type {import('../../types').SceneText[] | undefined} */
+  /** @type {import('../../../browser/types').SceneText[] | undefined} */
   const texts = data?.data;
   return html`
     <${MessagesPage} path="/notification-templates">

@@ -1,10 +1,10 @@
 // The dialog that sends a test message, and says why the service refused it.
 
-import { t } from '../../lib/i18n.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { session } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
+import { html } from '../../../browser/lib/ui.js';
 import { tidy, useWrite } from '../../components/edit.js';
-import { Text } from '../../components/fields.js';
+import { Text } from '../../../browser/components/fields.js';
 import { useDraft } from '../../components/form.js';
 import { ActionDialog } from '../../components/overlay.js';
 import { Banner } from '../../components/state.js';

@@ -1,9 +1,9 @@
 // Scenes, media, statuses and failures of messages, in words.
 
-import { t } from '../../lib/i18n.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { isInUse } from '../../lib/places.js';
 
-/** @typedef {import('../../types').Notification} Message */
+/** @typedef {import('../../../browser/types').Notification} Message */
 
 /** The name of each scene and when it occurs, by audience. @returns {Record<string, Record<string, string[]>>} */
 export const scenesByAudience = () => ({

@@ -2,22 +2,22 @@
 // plain orders it omits holding, delivery and closing; those follow from the status.
 
 import { useResource } from '../../lib/api.js';
-import { money, now } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { hasOpenCase, isRefundable, isToShip, isUnpaid, mayHaveCase } from '../../lib/orders.js';
+import { money, now } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { hasOpenCase, isRefundable, isToShip, isUnpaid, mayHaveCase } from '../../../browser/lib/orders.js';
 import { isManual } from '../../lib/payments.js';
 import { isInUse } from '../../lib/places.js';
-import { href } from '../../lib/router.js';
+import { href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { ActionButtons, Button } from '../../components/actions.js';
 import { AddressFields } from '../../components/address.js';
 import { AnnotationDialog } from '../../components/annotation.js';
-import { Icon } from '../../components/basic.js';
+import { Icon } from '../../../browser/components/basic.js';
 import { useIsOwnReceipt } from '../../components/approval.js';
 import { paymentMethods, useSetting } from '../../components/choices.js';
-import { Dialog } from '../../components/dialog.js';
-import { Amount, Check, Select, Text } from '../../components/fields.js';
+import { Dialog } from '../../../browser/components/dialog.js';
+import { Amount, Check, Select, Text } from '../../../browser/components/fields.js';
 import { useOwnFields } from '../../components/own-fields.js';
 import { Banner } from '../../components/state.js';
 import { NewCaseDialog } from './new-case.js';
@@ -29,7 +29,7 @@ import { RevocationDialog } from './revocation.js';
 import { ShipDialog } from './ship.js';
 import { PersonalisedHint } from './personalised.js';
 
-/** @typedef {import('../../types').Order} Order */
+/** @typedef {import('../../../browser/types').Order} Order */
 /** @typedef {import('../../components/actions.js').Action} Action */
 
 /** @param {Order} order */

@@ -1,16 +1,16 @@
 // The notices that link an order and those that add items to it.
 
 import { useResource } from '../../lib/api.js';
-import { nameWithValues } from '../../lib/fulfilment.js';
-import { t } from '../../lib/i18n.js';
-import { isToShip, shortNumber } from '../../lib/orders.js';
-import { href } from '../../lib/router.js';
-import { html } from '../../lib/ui.js';
-import { OrderNo } from '../../components/basic.js';
+import { nameWithValues } from '../../../browser/lib/fulfilment.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { isToShip, shortNumber } from '../../../browser/lib/orders.js';
+import { href } from '../../../browser/lib/router.js';
+import { html } from '../../../browser/lib/ui.js';
+import { OrderNo } from '../../../browser/components/basic.js';
 import { Banner } from '../../components/state.js';
 import { OrderBadge } from './status.js';
 
-/** @typedef {import('../../types').Order} Order */
+/** @typedef {import('../../../browser/types').Order} Order */
 
 /** @param {{ order: Order }} props */
 export const AdditionNotices = ({ order }) =>
@@ -48,7 +48,7 @@ export function MaybeSent({ first }) {
 
 /**
  * The items of paid additions that a parcel from a location contains.
- * @param {{ added: import('../../types').PendingOrder['added'], location: string }} props
+ * @param {{ added: import('../../../browser/types').PendingOrder['added'], location: string }} props
  */
 export function AddedItems({ added = [], location }) {
   const items = added.filter(one => one.location_id === location).map(one => `${one.quantity} × ${nameWithValues(one)}`);
@@ -58,7 +58,7 @@ export function AddedItems({ added = [], location }) {
 
 /**
  * Returns the numbers of the additions that `AddedItems` shows, for the request that ships them.
- * @param {import('../../types').PendingOrder['added']} added @param {string} location
+ * @param {import('../../../browser/types').PendingOrder['added']} added @param {string} location
  */
 export const additionsAt = (added, location) =>
   added && [...new Set(added.filter(one => one.location_id === location).map(one => one.order_no))];

@@ -1,12 +1,12 @@
 // The agents of an order with their rates, or the agent whose restock it is.
 
-import { rateText } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { html } from '../../lib/ui.js';
+import { rateText } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html } from '../../../browser/lib/ui.js';
 import { AgentLink } from '../../components/agents.js';
 import { Card, Pairs } from '../../components/page.js';
 
-/** @param {{ order: import('../../types').Order }} props */
+/** @param {{ order: import('../../../browser/types').Order }} props */
 export function Agents({ order: { agents = [], restock_agent_id, test } }) {
   if (restock_agent_id)
     return html`

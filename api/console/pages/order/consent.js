@@ -1,10 +1,10 @@
 // The legal texts that the buyer has accepted, as they were at the time of the order.
 
 import { useResource } from '../../lib/api.js';
-import { shopLanguages, t } from '../../lib/i18n.js';
+import { shopLanguages, t } from '../../../browser/lib/i18n.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
-import { Dialog } from '../../components/dialog.js';
+import { html, useState } from '../../../browser/lib/ui.js';
+import { Dialog } from '../../../browser/components/dialog.js';
 import { Formatted } from '../../components/markdown.js';
 import { Card, Pairs } from '../../components/page.js';
 

@@ -2,15 +2,15 @@
 // comes from the edit itself: the server rejects it, with that total, until the person has confirmed it.
 
 import { send } from '../../lib/api.js';
-import { money, split } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { isToShip, isUnpaid } from '../../lib/orders.js';
-import { go } from '../../lib/router.js';
-import { html, useState } from '../../lib/ui.js';
+import { money, split } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { isToShip, isUnpaid } from '../../../browser/lib/orders.js';
+import { go } from '../../../browser/lib/router.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { AddressFields } from '../../components/address.js';
 import { useShippingMethods } from '../../components/choices.js';
 import { useWrite } from '../../components/edit.js';
-import { Check } from '../../components/fields.js';
+import { Check } from '../../../browser/components/fields.js';
 import { useDraft } from '../../components/form.js';
 import { Code, Optional } from '../../components/inputs.js';
 import { ActionDialog } from '../../components/overlay.js';
@@ -18,7 +18,7 @@ import { lineKey, Quantities } from '../../components/skus.js';
 import { Banner } from '../../components/state.js';
 import { useItemFields } from './own-fields.js';
 
-/** @typedef {import('../../types').Order} Order */
+/** @typedef {import('../../../browser/types').Order} Order */
 
 /** @param {Order} order */
 export const isEditable = order =>

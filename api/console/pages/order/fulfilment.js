@@ -1,20 +1,20 @@
 // The parcels and the after-sales cases of an order.
 
 import { useList } from '../../lib/api.js';
-import { carrierOf, contentsOf, deliveryTime, kindOf, trackingStatuses, unitsOf } from '../../lib/fulfilment.js';
-import { colon, t } from '../../lib/i18n.js';
-import { hasOpenCase, isToShip, wholeShipment } from '../../lib/orders.js';
-import { href } from '../../lib/router.js';
+import { carrierOf, contentsOf, deliveryTime, kindOf, trackingStatuses, unitsOf } from '../../../browser/lib/fulfilment.js';
+import { colon, t } from '../../../browser/lib/i18n.js';
+import { hasOpenCase, isToShip, wholeShipment } from '../../../browser/lib/orders.js';
+import { href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
+import { html } from '../../../browser/lib/ui.js';
 import { usePost } from '../../components/actions.js';
-import { Badge, Copy, Icon, statusBadge } from '../../components/basic.js';
+import { Badge, Copy, Icon, statusBadge } from '../../../browser/components/basic.js';
 import { Card } from '../../components/page.js';
 import { PrintButtons } from '../../components/shipping.js';
 import { Banner, Reason } from '../../components/state.js';
 import { caseBadge, pageOfCase } from '../aftersales/words.js';
 
-/** @typedef {import('../../types').Order} Order */
+/** @typedef {import('../../../browser/types').Order} Order */
 
 /** @param {{ icon: string, name: string, to?: string, note: string, children: any }} props */
 const Row = ({ icon, name, to, note, children }) => html`
@@ -48,7 +48,7 @@ function readiness(order) {
 /** @param {{ order: Order, needsNoParcel: boolean }} props */
 export function Parcels({ order, needsNoParcel }) {
   const { data, error } = useList(!!order.shipments && '/shipments', { order_no: order.order_no });
-  /** @type {import('../../lib/fulfilment.js').Shipment[]} */
+  /** @type {import('../../../browser/lib/fulfilment.js').Shipment[]} */
   const parcels = data?.data.toReversed() ?? [];
   const whole = wholeShipment(order);
   const status = order.fulfilment_status;
@@ -116,7 +116,7 @@ export function Cases({ order }) {
         foot=${hasOpenCase(order) && t('The order’s deadlines are paused while a case is open.')}
         flush>
         <${Reason} of=${error} />
-        ${data?.data.map((/** @type {import('../../lib/fulfilment.js').Case} */ one) => html`
+        ${data?.data.map((/** @type {import('../../../browser/lib/fulfilment.js').Case} */ one) => html`
           <${Row}
             key=${one.id}
             icon=${kindOf(one).icon}

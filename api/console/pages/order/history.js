@@ -1,25 +1,25 @@
 // The progress of an order, its deadlines, and its timeline with the notes of staff.
 
 import { send } from '../../lib/api.js';
-import { money } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { isUnpaid, TO_SHIP } from '../../lib/orders.js';
+import { money } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { isUnpaid, TO_SHIP } from '../../../browser/lib/orders.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { actorName } from '../../components/actor.js';
 import { Index } from '../../components/log-entry.js';
-import { Time } from '../../components/basic.js';
+import { Time } from '../../../browser/components/basic.js';
 import { useWrite } from '../../components/edit.js';
-import { Text } from '../../components/fields.js';
+import { Text } from '../../../browser/components/fields.js';
 import { Card, Pairs, Steps } from '../../components/page.js';
 import { useOfOrder } from '../../components/payments.js';
 import { Reason } from '../../components/state.js';
-import { Timeline } from '../../components/timeline.js';
+import { Timeline } from '../../../browser/components/timeline.js';
 
 /** @param {number} [index] */
 const entryOf = index => index && html`<${Index} of=${index} />`;
 
-/** @typedef {import('../../types').Order} Order */
+/** @typedef {import('../../../browser/types').Order} Order */
 
 /** Returns the step with which the order first got a status. @param {Order} order @param {string} status */
 export const step = (order, status) => order.history.find(one => one.status === status);
@@ -109,9 +109,9 @@ function described(
 
 /** Returns the outcomes of an order's disputes as entries of its timeline. @param {Order} order */
 function useDisputes({ reversal_ids, order_no, history }) {
-  /** @type {import('../../types').Refund[]} */
+  /** @type {import('../../../browser/types').Refund[]} */
   const refunds = useOfOrder('/refunds', reversal_ids && order_no) ?? [];
-  /** @type {import('../../types').Reversal[]} */
+  /** @type {import('../../../browser/types').Reversal[]} */
   const reversals = useOfOrder('/reversals', reversal_ids && order_no) ?? [];
   const lost = refunds.filter(one => one.cause === 'CHARGEBACK');
   const won = reversals.filter(one => one.status === 'WON' || (one.status === 'LOST' && one.won_minor));

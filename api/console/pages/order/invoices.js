@@ -1,22 +1,22 @@
 // The invoices and credit notes of an order, its billing data, and its request for a 发票.
 
 import { send, useList, useResource } from '../../lib/api.js';
-import { money } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { addressText } from '../../lib/regions.js';
+import { money } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { addressText } from '../../../browser/lib/regions.js';
 import { may, mayInvoice } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
-import { Icon, Money } from '../../components/basic.js';
+import { html, useState } from '../../../browser/lib/ui.js';
+import { Icon, Money } from '../../../browser/components/basic.js';
 import { FormDialog } from '../../components/dialog-form.js';
 import { Card, Pairs } from '../../components/page.js';
 import { BillingDialog, CorrectDialog, fapiaoBadge, FapiaoDialog, fapiaoKind } from '../invoices/billing.js';
 import { dayText, FileButtons, paperNote, signed, xmlNote } from '../invoices/documents.js';
 import { HeldNotice, useInvoiceSettings } from '../invoices/frame.js';
 
-/** @typedef {import('../../types').Invoice} Invoice */
+/** @typedef {import('../../../browser/types').Invoice} Invoice */
 /** @typedef {import('../invoices/billing.js').Billing} Billing */
 
-/** @param {{ order: import('../../types').Order }} props */
+/** @param {{ order: import('../../../browser/types').Order }} props */
 export function Invoices({ order }) {
   const settings = useInvoiceSettings();
   /** @type {Billing | undefined} */

@@ -1,14 +1,21 @@
 // The dialog in which staff open an after-sales case for a buyer. Its figures are the server's dry run.
 
 import { send, useResource } from '../../lib/api.js';
-import { money } from '../../lib/format.js';
-import { caseKinds, caseRequest, kindsFor, linesFor, replacementOf, replacementOptions } from '../../lib/fulfilment.js';
-import { t } from '../../lib/i18n.js';
+import { money } from '../../../browser/lib/format.js';
+import {
+  caseKinds,
+  caseRequest,
+  kindsFor,
+  linesFor,
+  replacementOf,
+  replacementOptions,
+} from '../../../browser/lib/fulfilment.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { useQuote } from '../../components/bill.js';
 import { useWrite } from '../../components/edit.js';
-import { Amount, Check, Select, Stepper, Text } from '../../components/fields.js';
+import { Amount, Check, Select, Stepper, Text } from '../../../browser/components/fields.js';
 import { useDraft } from '../../components/form.js';
 import { ItemLine } from '../../components/item-line.js';
 import { ActionDialog } from '../../components/overlay.js';
@@ -18,9 +25,9 @@ import { Banner, Loading } from '../../components/state.js';
 import { useCasePhotos } from '../aftersales/photos.js';
 import { moneyOfCase, pageOfCase } from '../aftersales/words.js';
 
-/** @typedef {import('../../types').StockLevel} StockLevel */
+/** @typedef {import('../../../browser/types').StockLevel} StockLevel */
 
-/** @param {{ order: import('../../types').Order, onClose: () => void }} props */
+/** @param {{ order: import('../../../browser/types').Order, onClose: () => void }} props */
 export function NewCaseDialog({ order, onClose }) {
   const { data: returnable, error } = useResource(`/orders/${order.order_no}/returnable`);
   const { busy, problem, run } = useWrite(onClose);
@@ -83,7 +90,7 @@ export function NewCaseDialog({ order, onClose }) {
 
 /**
  * A choice among the variants of a line's product, and a search for any other SKU.
- * @param {import('../../components/form.js').Bound & { line: import('../../types').ReturnableLine, found?: StockLevel,
+ * @param {import('../../components/form.js').Bound & { line: import('../../../browser/types').ReturnableLine, found?: StockLevel,
  *   onFind: (sku: StockLevel) => void }} props
  */
 function Replacement({ line, found, onFind, ...bound }) {

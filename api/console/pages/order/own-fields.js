@@ -1,21 +1,21 @@
 // The own fields of an order and of its lines.
 
 import { send } from '../../lib/api.js';
-import { nameWithValues } from '../../lib/fulfilment.js';
-import { t } from '../../lib/i18n.js';
+import { nameWithValues } from '../../../browser/lib/fulfilment.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
-import { Tool } from '../../components/basic.js';
+import { html, useState } from '../../../browser/lib/ui.js';
+import { Tool } from '../../../browser/components/basic.js';
 import { useQuote } from '../../components/bill.js';
 import { FormDialog } from '../../components/dialog-form.js';
-import { Check, Select } from '../../components/fields.js';
+import { Check, Select } from '../../../browser/components/fields.js';
 import { Entries } from '../../components/item-line.js';
-import { valueIn } from '../../components/own-field.js';
+import { valueIn } from '../../../browser/components/own-field.js';
 import { FieldValues, useOwnFields } from '../../components/own-fields.js';
 import { Card } from '../../components/page.js';
 
-/** @typedef {import('../../types').Order} Order */
-/** @typedef {import('../../types').OwnField} OwnField */
+/** @typedef {import('../../../browser/types').Order} Order */
+/** @typedef {import('../../../browser/types').OwnField} OwnField */
 /** @typedef {import('../../components/form.js').Binder} Binder */
 
 /** @param {{ fields: OwnField[], field: Binder, at: number, sku_id: string }} props */

@@ -1,19 +1,19 @@
 // The link with which the buyer opens and pays an order in any browser.
 
 import { get, useResource } from '../../lib/api.js';
-import { copyText } from '../../lib/browser.js';
-import { readableEmail } from '../../lib/email.js';
-import { time } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { isUnpaid } from '../../lib/orders.js';
+import { copyText } from '../../../browser/lib/browser.js';
+import { readableEmail } from '../../../browser/lib/email.js';
+import { time } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { isUnpaid } from '../../../browser/lib/orders.js';
 import { may } from '../../lib/session.js';
-import { html, useEffect, useState } from '../../lib/ui.js';
+import { html, useEffect, useState } from '../../../browser/lib/ui.js';
 import { Button, usePost } from '../../components/actions.js';
-import { Text } from '../../components/fields.js';
+import { Text } from '../../../browser/components/fields.js';
 import { Loading, Reason } from '../../components/state.js';
-import { toast } from '../../components/toast.js';
+import { toast } from '../../../browser/components/toast.js';
 
-/** @typedef {import('../../types').Order} Order */
+/** @typedef {import('../../../browser/types').Order} Order */
 
 /** @param {Order} order */
 export const hasPayLink = order => (isUnpaid(order) || order.status === 'AWAITING_BALANCE') && may('orders:write');

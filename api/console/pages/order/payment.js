@@ -1,20 +1,20 @@
 // What has been paid and refunded for an order, and what is still due.
 
-import { t } from '../../lib/i18n.js';
-import { isUnpaid } from '../../lib/orders.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { isUnpaid } from '../../../browser/lib/orders.js';
 import { paymentStatuses } from '../../lib/payments.js';
-import { href } from '../../lib/router.js';
+import { href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
+import { html } from '../../../browser/lib/ui.js';
 import { ownReceiptAdvice, useIsOwnReceipt } from '../../components/approval.js';
-import { Badge, Time } from '../../components/basic.js';
+import { Badge, Time } from '../../../browser/components/basic.js';
 import { negative } from '../../components/bill.js';
 import { paymentMethods } from '../../components/choices.js';
 import { Card } from '../../components/page.js';
 import { MoneyRow, pageOfDocument, paymentBadge, refundRow, useOfOrder } from '../../components/payments.js';
 import { step } from './history.js';
 
-/** @typedef {import('../../types').Order} Order */
+/** @typedef {import('../../../browser/types').Order} Order */
 
 /** Returns the next payment. Release 0.8 does not state that of a plain order. @param {Order} order */
 export const amountDue = order => order.amount_due ?? (isUnpaid(order) ? order.totals.grand_total : undefined);
@@ -26,7 +26,7 @@ export function Payment({ order }) {
   const received = { ...total, amount: receipts.reduce((sum, one) => sum + one.amount.amount, 0) };
   // Attempts and refunds can only be read as they are now.
   const no = order.as_of_time ? undefined : order.order_no;
-  /** @type {import('../../types').PaymentAttempt[]} */
+  /** @type {import('../../../browser/types').PaymentAttempt[]} */
   const attempts = useOfOrder('/payments', no) ?? [];
   const refunds = useOfOrder('/refunds', no) ?? [];
   const isOwnReceipt = useIsOwnReceipt(order);

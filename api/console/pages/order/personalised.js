@@ -1,10 +1,10 @@
 // Tells staff what becomes of the personalised units that they cancel or refund.
 
-import { t } from '../../lib/i18n.js';
-import { html } from '../../lib/ui.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html } from '../../../browser/lib/ui.js';
 import { Banner } from '../../components/state.js';
 
-/** @param {{ order: import('../../types').Order, units?: Record<number, number> }} props `units`: by line id. Default: all. */
+/** @param {{ order: import('../../../browser/types').Order, units?: Record<number, number> }} props `units`: by line id. Default: all. */
 export function PersonalisedHint({ order, units }) {
   const chosen = order.lines.filter((_, at) => !units || units[at + 1]);
   const isPersonalised = chosen.some(line => line.field_entries?.some(entry => entry.personalises));

@@ -2,17 +2,17 @@
 // amount on the button or not at all.
 
 import { isTemporary, send, useResource } from '../../lib/api.js';
-import { money } from '../../lib/format.js';
-import { chosenLines, isToNewCard, unitsOf, withoutGiftCards } from '../../lib/fulfilment.js';
-import { comma, t } from '../../lib/i18n.js';
-import { hasOpenCase, lineOf } from '../../lib/orders.js';
+import { money } from '../../../browser/lib/format.js';
+import { chosenLines, isToNewCard, unitsOf, withoutGiftCards } from '../../../browser/lib/fulfilment.js';
+import { comma, t } from '../../../browser/lib/i18n.js';
+import { hasOpenCase, lineOf } from '../../../browser/lib/orders.js';
 import { isManual } from '../../lib/payments.js';
 import { may } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
-import { OrderNo } from '../../components/basic.js';
+import { html } from '../../../browser/lib/ui.js';
+import { OrderNo } from '../../../browser/components/basic.js';
 import { useQuote } from '../../components/bill.js';
 import { useWrite } from '../../components/edit.js';
-import { Amount, Check, Segments, Select, Stepper, Text } from '../../components/fields.js';
+import { Amount, Check, Segments, Select, Stepper, Text } from '../../../browser/components/fields.js';
 import { useDraft } from '../../components/form.js';
 import { ItemLine } from '../../components/item-line.js';
 import { ActionDialog } from '../../components/overlay.js';
@@ -21,8 +21,8 @@ import { methodName, RefundFigures } from '../../components/payments.js';
 import { Loading, Reason } from '../../components/state.js';
 import { PersonalisedHint } from './personalised.js';
 
-/** @typedef {import('../../types').Order} Order */
-/** @typedef {import('../../types').Refund} Refund */
+/** @typedef {import('../../../browser/types').Order} Order */
+/** @typedef {import('../../../browser/types').Refund} Refund */
 
 /** @param {object | false} body @param {unknown} attempt @returns {{ quote?: Refund, error?: any, busy: boolean }} */
 const useDryRun = (body, attempt) => /** @type {any} */ (useQuote('/refunds?dry_run=true', body, attempt));
@@ -204,7 +204,7 @@ function Outcome({ of: refund, order }) {
 
 /** Says what a refund of items does to the agents of the order. @param {{ order: Order }} props */
 function Commissions({ order: { order_no, agents } }) {
-  /** @type {import('../../types').Commission[]} */
+  /** @type {import('../../../browser/types').Commission[]} */
   const all = useResource(!!agents?.length && may('agents:read') && '/commissions', { order_no }).data?.data ?? [];
   const left = all.filter(one => one.amount.amount > 0);
   const names = left.flatMap(one => (one.status === 'AVAILABLE' ? [one.agent_name] : [])).join(comma());

@@ -1,21 +1,21 @@
 // The dialog that takes items out of an order which is not paid yet. Its figures are the server's dry run.
 
 import { send } from '../../lib/api.js';
-import { money } from '../../lib/format.js';
-import { chosenLines } from '../../lib/fulfilment.js';
-import { t } from '../../lib/i18n.js';
-import { isUnpaid, unshippedUnits } from '../../lib/orders.js';
-import { html } from '../../lib/ui.js';
+import { money } from '../../../browser/lib/format.js';
+import { chosenLines } from '../../../browser/lib/fulfilment.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { isUnpaid, unshippedUnits } from '../../../browser/lib/orders.js';
+import { html } from '../../../browser/lib/ui.js';
 import { useQuote } from '../../components/bill.js';
 import { useWrite } from '../../components/edit.js';
-import { Check, Stepper, Text } from '../../components/fields.js';
+import { Check, Stepper, Text } from '../../../browser/components/fields.js';
 import { useDraft } from '../../components/form.js';
 import { ItemLine } from '../../components/item-line.js';
 import { ActionDialog } from '../../components/overlay.js';
 import { Pairs } from '../../components/page.js';
 import { PersonalisedHint } from './personalised.js';
 
-/** @typedef {import('../../types').Order} Order */
+/** @typedef {import('../../../browser/types').Order} Order */
 
 /** @param {Order} order */
 const chargesShipping = order => !!order.totals.shipping?.amount && !order.reductions?.some(one => one.shipping.amount);

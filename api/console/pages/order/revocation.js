@@ -1,16 +1,16 @@
 // The dialog in which staff accept or record a consumer's withdrawal, with its order and units.
 
 import { send, useResource } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
-import { html, useState } from '../../lib/ui.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { useWrite } from '../../components/edit.js';
-import { Stepper, Text } from '../../components/fields.js';
+import { Stepper, Text } from '../../../browser/components/fields.js';
 import { ItemLine } from '../../components/item-line.js';
 import { ActionDialog } from '../../components/overlay.js';
 
 /**
  * Without `one`, it records a withdrawal that came by letter.
- * @param {{ one?: import('../../types').OrderRevocation, orderNo?: string, onClose: () => void }} props
+ * @param {{ one?: import('../../../browser/types').OrderRevocation, orderNo?: string, onClose: () => void }} props
  */
 export function RevocationDialog({ one, orderNo = '', onClose }) {
   const { busy, problem, run } = useWrite(onClose);
@@ -18,7 +18,7 @@ export function RevocationDialog({ one, orderNo = '', onClose }) {
   const [sought, setSought] = useState(number);
   const [units, setUnits] = useState(/** @type {Record<number, number>} */ ({}));
   const { data, error, old } = useResource(!!sought && `/orders/${encodeURIComponent(sought)}/returnable`);
-  /** @type {import('../../types').Returnable | undefined} */
+  /** @type {import('../../../browser/types').Returnable | undefined} */
   const found = sought && !old && !error ? data : undefined;
 
   const isPartial = !!one?.lines.length || !!one?.statement?.items;

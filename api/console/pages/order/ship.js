@@ -2,14 +2,14 @@
 // reserved at one location.
 
 import { get, send } from '../../lib/api.js';
-import { chosenLines, linesToPack, unitsOf } from '../../lib/fulfilment.js';
-import { t } from '../../lib/i18n.js';
-import { lineOf } from '../../lib/orders.js';
-import { href } from '../../lib/router.js';
-import { html, useEffect, useState } from '../../lib/ui.js';
-import { Dialog } from '../../components/dialog.js';
+import { chosenLines, linesToPack, unitsOf } from '../../../browser/lib/fulfilment.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { lineOf } from '../../../browser/lib/orders.js';
+import { href } from '../../../browser/lib/router.js';
+import { html, useEffect, useState } from '../../../browser/lib/ui.js';
+import { Dialog } from '../../../browser/components/dialog.js';
 import { useWrite } from '../../components/edit.js';
-import { Stepper, Text } from '../../components/fields.js';
+import { Stepper, Text } from '../../../browser/components/fields.js';
 import { useDraft } from '../../components/form.js';
 import { ItemLine } from '../../components/item-line.js';
 import { LocationField } from '../../components/locations.js';
@@ -18,7 +18,7 @@ import { checkAddresses, parcelFields, shipWhole, usualCarrier } from '../../com
 import { Banner, Loading, Reason } from '../../components/state.js';
 import { AddedItems, AdditionNotices, additionsAt } from './additions.js';
 
-/** @typedef {import('../../types').PendingOrder} Pending */
+/** @typedef {import('../../../browser/types').PendingOrder} Pending */
 /** @typedef {{ onClose: () => void, onDone: () => void }} Callbacks */
 
 /**

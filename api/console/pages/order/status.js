@@ -1,13 +1,13 @@
 // The status of an order, which has other words if none of its goods needs shipping.
 
-import { t } from '../../lib/i18n.js';
-import { hasRecipient } from '../../lib/orders.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { hasRecipient } from '../../../browser/lib/orders.js';
 import { may } from '../../lib/session.js';
 import { useSkus } from '../../lib/skus.js';
-import { html } from '../../lib/ui.js';
-import { Badge } from '../../components/basic.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Badge } from '../../../browser/components/basic.js';
 
-/** @typedef {import('../../types').Order} Order */
+/** @typedef {import('../../../browser/types').Order} Order */
 
 /** Whether no goods of an order need shipping, and none were sent. @param {Order | false | undefined} order */
 export function useNeedsNoParcel(order) {

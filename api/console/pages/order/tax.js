@@ -1,19 +1,19 @@
 // The taxes of an order with their reasons, and their correction.
 
 import { send, useResource } from '../../lib/api.js';
-import { money } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
+import { money } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { may } from '../../lib/session.js';
 import { taxFlags, taxObstacles, taxPlaceName, taxRateText, taxReasons } from '../../lib/tax-reasons.js';
-import { html, useState } from '../../lib/ui.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { useWrite } from '../../components/edit.js';
-import { Check } from '../../components/fields.js';
+import { Check } from '../../../browser/components/fields.js';
 import { ActionDialog } from '../../components/overlay.js';
 import { Card, Pairs } from '../../components/page.js';
 import { isEditable } from './edit.js';
 
-/** @typedef {import('../../types').Order} Order */
-/** @typedef {import('../../types').TaxCorrection} TaxCorrection */
+/** @typedef {import('../../../browser/types').Order} Order */
+/** @typedef {import('../../../browser/types').TaxCorrection} TaxCorrection */
 
 /** @param {{ order: Order }} props */
 export function OrderTax({ order }) {

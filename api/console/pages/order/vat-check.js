@@ -1,13 +1,13 @@
 // What VIES or HMRC has said about the VAT id of an order's buyer.
 
 import { send, useResource } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { may, mayInvoice } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
-import { Time } from '../../components/basic.js';
+import { html, useState } from '../../../browser/lib/ui.js';
+import { Time } from '../../../browser/components/basic.js';
 import { FormDialog } from '../../components/dialog-form.js';
 import { useWrite } from '../../components/edit.js';
-import { Text } from '../../components/fields.js';
+import { Text } from '../../../browser/components/fields.js';
 import { Card, Pairs } from '../../components/page.js';
 
 /** @param {string} [result] @param {string} [country] the issuer of the id */
@@ -18,7 +18,7 @@ export function vatResultText(result = '', country = '') {
   return /** @type {Record<string, string>} */ (texts)[result] ?? t('Not checked');
 }
 
-/** @param {import('../../types').VatCheck} check */
+/** @param {import('../../../browser/types').VatCheck} check */
 function nextStep({ result, follow_up, country }) {
   if (follow_up === 'RETRY' && country === 'GB') return t('The buyer was charged VAT. The shop keeps asking HMRC for a day.');
   if (result === 'INVALID' && country === 'GB') return t('The buyer was charged VAT. Correct the number, or keep the tax.');
@@ -38,7 +38,7 @@ function nextStep({ result, follow_up, country }) {
       );
 }
 
-/** @param {{ order: import('../../types').Order }} props */
+/** @param {{ order: import('../../../browser/types').Order }} props */
 export function VatCheck({ order }) {
   const { vat_check: check, details } = useResource(`/orders/${order.order_no}/billing`).data ?? {};
   const [answer, setAnswer] = useState(/** @type {any} */ (null));

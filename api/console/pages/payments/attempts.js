@@ -1,9 +1,9 @@
 // All attempts to pay, whether they succeeded or not.
 
-import { t } from '../../lib/i18n.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { paymentStatuses } from '../../lib/payments.js';
-import { html } from '../../lib/ui.js';
-import { Money } from '../../components/basic.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Money } from '../../../browser/components/basic.js';
 import { methodFilter, methodName, moneyColumns, pageOfDocument } from '../../components/payments.js';
 import { Empty } from '../../components/state.js';
 import { DataTable } from '../../components/table.js';

@@ -1,9 +1,9 @@
 // The frame of the lists of payments.
 
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
+import { html } from '../../../browser/lib/ui.js';
 import { Export, pageFilters } from '../../components/export.js';
 import { Page, Tabs } from '../../components/page.js';
 

@@ -1,9 +1,9 @@
 // A product's description. A plain one stays plain until the person asks for formatting.
 
-import { t } from '../../lib/i18n.js';
-import { html } from '../../lib/ui.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html } from '../../../browser/lib/ui.js';
 import { Button } from '../../components/actions.js';
-import { Text } from '../../components/fields.js';
+import { Text } from '../../../browser/components/fields.js';
 import { asMarkdown, MarkdownField } from '../../components/markdown.js';
 
 /** @param {{ editor: ReturnType<typeof import('../../components/edit.js').useEditor> }} props */

@@ -1,11 +1,11 @@
 // The cards beside a product: categories, tags, properties and tax.
 
 import { useList } from '../../lib/api.js';
-import { split } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { html } from '../../lib/ui.js';
+import { split } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html } from '../../../browser/lib/ui.js';
 import { useSetting, useTaxClasses } from '../../components/choices.js';
-import { Check, Parsed } from '../../components/fields.js';
+import { Check, Parsed } from '../../../browser/components/fields.js';
 import { Card } from '../../components/page.js';
 
 /** @param {string[]} list */
@@ -26,7 +26,7 @@ const properties = text =>
       .filter(([name, value]) => name && value),
   );
 
-/** @param {import('../../types').TaxSettings} tax @param {string} code */
+/** @param {import('../../../browser/types').TaxSettings} tax @param {string} code */
 function downloadNote({ classes }, code) {
   const digital = classes.filter(one => one.digital);
   if (!digital.length || classes.some(one => one.code === code && (one.digital || one.on_site))) return undefined;

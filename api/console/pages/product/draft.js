@@ -1,13 +1,13 @@
 // The variants of the form, and the requests that save them.
 
 import { get, Problem, send } from '../../lib/api.js';
-import { uuid } from '../../lib/browser.js';
-import { home } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
+import { uuid } from '../../../browser/lib/browser.js';
+import { home } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { kept } from './matrix.js';
 
 /** @typedef {import('./matrix.js').Variant} Variant */
-/** @typedef {import('../../types').StockLevel} StockLevel */
+/** @typedef {import('../../../browser/types').StockLevel} StockLevel */
 /** @typedef {Record<string, StockLevel>} Skus */
 
 /** Number of SKUs that are written at the same time. */

@@ -1,17 +1,17 @@
 // What consumers are told about a product. A field appears if the shop has that duty, or if it has a value.
 
 import { send, useList, useResource } from '../../lib/api.js';
-import { money } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
+import { money } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { FormDialog } from '../../components/dialog-form.js';
-import { Text } from '../../components/fields.js';
+import { Text } from '../../../browser/components/fields.js';
 import { Count, Optional } from '../../components/inputs.js';
 import { Card } from '../../components/page.js';
 
-/** @returns {Partial<import('../../types').ConsumerRules>} */
+/** @returns {Partial<import('../../../browser/types').ConsumerRules>} */
 export function useDuties() {
   const readsSettings = may('settings:read');
   const { data } = useResource(readsSettings ? '/config/consumer-rules' : '/storefront/shop');
@@ -20,12 +20,12 @@ export function useDuties() {
 
 /** @param {boolean} [isNeeded] @returns {[string, string][]} */
 export function useManufacturers(isNeeded) {
-  /** @type {import('../../types').Manufacturer[]} */
+  /** @type {import('../../../browser/types').Manufacturer[]} */
   const all = useList(!!isNeeded && '/manufacturers').data?.data ?? [];
   return all.toSorted((a, b) => a.name.localeCompare(b.name)).map(one => [one.id, one.name]);
 }
 
-/** @param {{ sku: string, price: import('../../types').Money }} props */
+/** @param {{ sku: string, price: import('../../../browser/types').Money }} props */
 export function DismissPrior({ sku, price }) {
   const [isOpen, setOpen] = useState(false);
   if (!may('catalog:write')) return null;

@@ -5,7 +5,7 @@ import { VARIANTS_MAX } from '../../lib/declarations.js';
 /**
  * A variant in the form. A value is `null` until its option has one. `key` stands for the id of a new one. `isRemoved`
  * marks a saved one that will leave the product. The fields from `price_minor` on are missing until they are edited.
- * @typedef {Partial<Omit<import('../../types').ProductVariant, 'options'>> & { options: (string | null)[], key?: string, isRemoved?: boolean,
+ * @typedef {Partial<Omit<import('../../../browser/types').ProductVariant, 'options'>> & { options: (string | null)[], key?: string, isRemoved?: boolean,
  *   code?: string, price_minor?: any, sale_minor?: any, starts_at?: string | null, ends_at?: string | null, units?: any, unitsBefore?: number }} Variant
  * @typedef {{ options: string[], variants: Variant[] }} Matrix
  * @typedef {(like: Variant, options: Variant['options']) => Variant} Maker makes a new variant

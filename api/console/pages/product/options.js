@@ -1,11 +1,11 @@
 // The options of a product, with their values as chips.
 
 import { OPTIONS_MAX, VARIANTS_MAX } from '../../lib/declarations.js';
-import { split } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { html, useState } from '../../lib/ui.js';
-import { Icon, Tool } from '../../components/basic.js';
-import { Text } from '../../components/fields.js';
+import { split } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html, useState } from '../../../browser/lib/ui.js';
+import { Icon, Tool } from '../../../browser/components/basic.js';
+import { Text } from '../../../browser/components/fields.js';
 import { AddButton, Group } from '../../components/inputs.js';
 import { ActionDialog, Item, Menu } from '../../components/overlay.js';
 import * as matrix from './matrix.js';

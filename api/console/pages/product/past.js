@@ -1,14 +1,14 @@
 // The prices that a product had at an earlier time, beside the present ones.
 
 import { useResource } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
-import { html } from '../../lib/ui.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html } from '../../../browser/lib/ui.js';
 import { AsOf, PastBanner, UnloadedPast } from '../../components/as-of.js';
-import { Badge, Money } from '../../components/basic.js';
+import { Badge, Money } from '../../../browser/components/basic.js';
 import { Card, Page } from '../../components/page.js';
 import { nameOf } from './draft.js';
 
-/** @param {{ id: string, as_of: string, title?: string, stock?: import('../../types').StockLevel[] }} props */
+/** @param {{ id: string, as_of: string, title?: string, stock?: import('../../../browser/types').StockLevel[] }} props */
 export function PastPrices({ id, as_of, title, stock }) {
   const { data, error, loading } = useResource(`/products/${id}`, { as_of });
   const product = loading ? undefined : data;

@@ -1,8 +1,8 @@
 // The title and the text under which search engines list a product.
 
-import { t } from '../../lib/i18n.js';
-import { html } from '../../lib/ui.js';
-import { Text } from '../../components/fields.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Text } from '../../../browser/components/fields.js';
 import { Card } from '../../components/page.js';
 
 /** @param {{ editor: import('../../components/declared.js').Editor }} props */

@@ -1,13 +1,13 @@
 // Sets one thing for all variants on display.
 
-import { t } from '../../lib/i18n.js';
-import { html, useState } from '../../lib/ui.js';
-import { Icon } from '../../components/basic.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html, useState } from '../../../browser/lib/ui.js';
+import { Icon } from '../../../browser/components/basic.js';
 import { ActionDialog, Item, Menu } from '../../components/overlay.js';
 import { PriceFields, SaleFields, StockFields, Switches, WeightFields } from './variant-fields.js';
 
 /** @typedef {{ label: string, icon: string, names: string[], Fields: any, isNeeded?: boolean, note?: string }} Part */
-/** @typedef {{ of: any[], media: import('../../types').ProductPicture[], canCount: boolean, change: (some: object) => void }} Props */
+/** @typedef {{ of: any[], media: import('../../../browser/types').ProductPicture[], canCount: boolean, change: (some: object) => void }} Props */
 
 /** @param {Props['of']} variants */
 const hasOneCurrency = variants => variants.every(one => one.currency === variants[0].currency);

@@ -1,10 +1,10 @@
 // The fields of a variant, for its row, its form, and the dialog that sets them for many.
 
-import { money, time } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
-import { html } from '../../lib/ui.js';
-import { Check, Text } from '../../components/fields.js';
+import { money, time } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Check, Text } from '../../../browser/components/fields.js';
 import { bind } from '../../components/form.js';
 import { Count, Minor, Moment, Optional } from '../../components/inputs.js';
 import { FieldValues, useOwnFields } from '../../components/own-fields.js';
@@ -15,8 +15,8 @@ import { levelTone } from '../stock/levels.js';
 /**
  * `of` has the values as `shown` returns them. `paid` is the price that buyers get, if it is not the saved own one.
  * @typedef {{ of: any, change: (some: object) => void, faults?: Record<string, string>, canCount?: boolean,
- *   sku?: import('../../types').StockLevel, paid?: import('../../types').SalePrice,
- *   prior?: import('../../types').Money | null, duties?: Partial<import('../../types').ConsumerRules> }} Props
+ *   sku?: import('../../../browser/types').StockLevel, paid?: import('../../../browser/types').SalePrice,
+ *   prior?: import('../../../browser/types').Money | null, duties?: Partial<import('../../../browser/types').ConsumerRules> }} Props
  */
 
 /** @param {Props} props @returns {import('../../components/form.js').Binder} */
@@ -57,7 +57,7 @@ export function Paid({ of, paid, prior }) {
   `;
 }
 
-/** @param {import('../../types').Money | null} prior @param {number} amount */
+/** @param {import('../../../browser/types').Money | null} prior @param {number} amount */
 function priorText(prior, amount) {
   if (!prior) return t('Nothing is crossed out: no earlier price is recorded');
   const price = money(prior);

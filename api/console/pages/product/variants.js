@@ -1,13 +1,13 @@
 // The card with a product's prices and stock: a form for one variant, and a table for several.
 
 import { useResource } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { may } from '../../lib/session.js';
-import { html, useMemo, useRef, useState } from '../../lib/ui.js';
-import { Tool } from '../../components/basic.js';
+import { html, useMemo, useRef, useState } from '../../../browser/lib/ui.js';
+import { Tool } from '../../../browser/components/basic.js';
 import { useSetting } from '../../components/choices.js';
-import { Dialog } from '../../components/dialog.js';
-import { Select, Text } from '../../components/fields.js';
+import { Dialog } from '../../../browser/components/dialog.js';
+import { Select, Text } from '../../../browser/components/fields.js';
 import { Count, Minor } from '../../components/inputs.js';
 import { Card } from '../../components/page.js';
 import { PictureOf } from '../../components/pictures.js';
@@ -21,7 +21,7 @@ import { SetMany } from './set-many.js';
 import { Available, binder, Paid, saleDays, saleFault, VariantForm } from './variant-fields.js';
 
 /** @typedef {import('./matrix.js').Variant} Variant */
-/** @typedef {import('../../types').Product} Product */
+/** @typedef {import('../../../browser/types').Product} Product */
 
 /** Number of changed prices up to which the unpaid orders of each are looked up. */
 const LOOKUPS_MAX = 5;
@@ -55,7 +55,7 @@ export function Variants({ editor: { values, set, fault, problem }, skus, paid }
 
   const duties = useDuties();
   const hasPriorPrices = !!duties.prior_price_days && !!paid && values.status === 'ACTIVE';
-  /** @type {import('../../types').ProductPriorPrices | undefined} */
+  /** @type {import('../../../browser/types').ProductPriorPrices | undefined} */
   const prior = useResource(hasPriorPrices && `/products/${values.id}/prior-prices`).data;
 
   const live = kept(variants);

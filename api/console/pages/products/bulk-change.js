@@ -1,14 +1,14 @@
 // Changes the selected products, after a preview.
 
 import { send, useList } from '../../lib/api.js';
-import { digits, home, money, split } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { html, useState } from '../../lib/ui.js';
-import { Badge, Icon } from '../../components/basic.js';
+import { digits, home, money, split } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html, useState } from '../../../browser/lib/ui.js';
+import { Badge, Icon } from '../../../browser/components/basic.js';
 import { useQuote } from '../../components/bill.js';
 import { labelOf, useTaxClasses } from '../../components/choices.js';
 import { useWrite } from '../../components/edit.js';
-import { Select, Text } from '../../components/fields.js';
+import { Select, Text } from '../../../browser/components/fields.js';
 import { useDraft } from '../../components/form.js';
 import { Minor, Moment, Optional, Percent } from '../../components/inputs.js';
 import { ActionDialog, Item, Menu } from '../../components/overlay.js';
@@ -21,7 +21,7 @@ import { Failures } from './bulk-progress.js';
 /**
  * `change` returns nothing while the input is incomplete. `show` tells what a product has before and after.
  * @typedef {{ label: string, icon: string, initial?: object, form?: (field: Binder, values: any) => any, change: (values: any) => any,
- *   show: (values: import('../../types').BulkValues) => any }} Kind
+ *   show: (values: import('../../../browser/types').BulkValues) => any }} Kind
  */
 
 /** @returns {Record<string, [label: string, field: string, sign: number]>} */
@@ -70,7 +70,7 @@ function formula({ way, by_bps, amount, rounding }) {
   return typeof size === 'number' && { [name]: sign * size, step_minor, ending_minor };
 }
 
-/** Returns the range of the prices of the first variants. @param {import('../../types').Money[]} prices */
+/** Returns the range of the prices of the first variants. @param {import('../../../browser/types').Money[]} prices */
 function range(prices) {
   const texts = prices.toSorted((a, b) => a.amount - b.amount).map(price => money(price));
   return [...new Set([texts[0], texts.at(-1)])].join(' – ');
@@ -196,7 +196,9 @@ function BulkDialog({ kind, selection, count, onStarted, onClose }) {
   const change = kind.change(values);
   const body = !!change && { ...selection, change: { ...change, currency: home.value } };
   const rehearsal = useQuote('/bulk-changes/preview', body);
-  const preview = /** @type {import('../../types').BulkPreview | undefined} */ (/** @type {unknown} */ (rehearsal.quote));
+  const preview = /** @type {import('../../../browser/types').BulkPreview | undefined} */ (
+    /** @type {unknown} */ (rehearsal.quote)
+  );
   const n = !rehearsal.busy && preview?.results.changed;
   return html`
     <${ActionDialog}
@@ -214,7 +216,7 @@ function BulkDialog({ kind, selection, count, onStarted, onClose }) {
   `;
 }
 
-/** @param {{ of: import('../../types').BulkPreview, show: Kind['show'], isOld: boolean }} props */
+/** @param {{ of: import('../../../browser/types').BulkPreview, show: Kind['show'], isOld: boolean }} props */
 const Preview = ({ of: { results, examples, on_sale }, show, isOld }) => html`
   <div class="stack" aria-busy=${isOld}>
     ${results.failed > 0 && html`

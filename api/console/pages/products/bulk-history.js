@@ -1,16 +1,16 @@
 // The latest bulk changes, from where each can be undone.
 
 import { useRefreshEvery, useResource } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
-import { href, route } from '../../lib/router.js';
-import { html } from '../../lib/ui.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href, route } from '../../../browser/lib/router.js';
+import { html } from '../../../browser/lib/ui.js';
 import { Card, Page, UnloadedCard } from '../../components/page.js';
 import { Empty } from '../../components/state.js';
 import { Progress } from './bulk-progress.js';
 
 export default function BulkHistory() {
   const { data, error } = useResource('/bulk-changes', { limit: 20, cursor: route.value.query.cursor });
-  /** @type {import('../../types').BulkChange[]} */
+  /** @type {import('../../../browser/types').BulkChange[]} */
   const all = data?.data ?? [];
   useRefreshEvery(all.some(one => one.status === 'RUNNING') && 1_500);
 

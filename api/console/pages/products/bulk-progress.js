@@ -1,19 +1,19 @@
 // The bulk changes that are running or have just ended. The server makes them, so the page may be closed.
 
 import { get, useRefreshEvery, useResource } from '../../lib/api.js';
-import { clock } from '../../lib/format.js';
-import { comma, t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
+import { clock } from '../../../browser/lib/format.js';
+import { comma, t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { Button, usePost } from '../../components/actions.js';
-import { Icon, Time, Tool } from '../../components/basic.js';
+import { Icon, Time, Tool } from '../../../browser/components/basic.js';
 import { useWrite } from '../../components/edit.js';
 import { Card, Meter } from '../../components/page.js';
 import { Reason } from '../../components/state.js';
 import { UndoButton, UndoProgress, undoStatus } from '../../components/undo.js';
 
-/** @typedef {import('../../types').BulkChange} BulkChange */
+/** @typedef {import('../../../browser/types').BulkChange} BulkChange */
 
 const SHOWN_MAX = 10;
 /** Time for which a result is shown unless it is closed, in ms. */
@@ -148,7 +148,7 @@ function FailurePages({ id, results, children }) {
   `;
 }
 
-/** @param {import('../../types').BulkFailure} failure */
+/** @param {import('../../../browser/types').BulkFailure} failure */
 const reasonOf = ({ code, message }) =>
   ({
     SALE_NOT_LOWER: t('The sale price isn’t below the price. Choose a lower one.'),
@@ -160,7 +160,7 @@ const reasonOf = ({ code, message }) =>
       : message,
   })[code] ?? message;
 
-/** The products that have failed, by reason. @param {{ of: import('../../types').BulkResults, text: string }} props */
+/** The products that have failed, by reason. @param {{ of: import('../../../browser/types').BulkResults, text: string }} props */
 export function Failures({ of: { failures, failed }, text }) {
   const reasons = [...new Set(failures.map(reasonOf))];
   return html`

@@ -1,15 +1,15 @@
 // The codes of a promotion. A code that buyers enter is a public coupon batch, which is saved with it.
 
 import { getPages, isTemporary, send, useList } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
-import { href, route } from '../../lib/router.js';
-import { html, useRef, useState } from '../../lib/ui.js';
-import { Copy } from '../../components/basic.js';
-import { Text } from '../../components/fields.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href, route } from '../../../browser/lib/router.js';
+import { html, useRef, useState } from '../../../browser/lib/ui.js';
+import { Copy } from '../../../browser/components/basic.js';
+import { Text } from '../../../browser/components/fields.js';
 import { Code, Group } from '../../components/inputs.js';
 
 /** @typedef {import('../../components/rule.js').RuleForm} RuleForm */
-/** @typedef {{ body: object, created?: import('../../types').Promotion, isAbandoned?: boolean }} Attempt a save with a code */
+/** @typedef {{ body: object, created?: import('../../../browser/types').Promotion, isAbandoned?: boolean }} Attempt a save with a code */
 
 /** Returns a code for a promotion that buyers never enter. @param {string} name @param {number} random */
 function reference(name, random) {
@@ -81,7 +81,7 @@ async function undo(attempt) {
 
 /** Deletes the codes of a promotion if none was ever used, so that the promotion can be deleted. @param {string} id */
 export async function removeUnusedCodes(id) {
-  /** @type {import('../../types').CouponBatch[]} */
+  /** @type {import('../../../browser/types').CouponBatch[]} */
   const all = (await getPages('/coupons/batches')).body.data;
   const own = all.filter(batch => batch.promotion_id === id);
   if (own.some(batch => batch.usage?.claimed)) return;
@@ -104,7 +104,7 @@ export function NameAndCodes({ rule, field, locked }) {
 
 /** @param {{ id: string, locked: boolean }} props */
 function Codes({ id, locked }) {
-  /** @type {import('../../types').CouponBatch[] | undefined} */
+  /** @type {import('../../../browser/types').CouponBatch[] | undefined} */
   const all = useList('/coupons/batches').data?.data;
   const own = all?.filter(batch => batch.promotion_id === id);
   return html`

@@ -1,10 +1,10 @@
 // Warns of promotions whose order of application depends only on their codes.
 
 import { useList, useResource } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { may } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
-import { Icon } from '../../components/basic.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Icon } from '../../../browser/components/basic.js';
 
 const SHOWN_MAX = 5;
 
@@ -13,13 +13,13 @@ const SHOWN_MAX = 5;
  * that limit does not apply to the orders of staff and programs.
  */
 function useConflicts() {
-  /** @type {import('../../types').PromotionConflict[]} */
+  /** @type {import('../../../browser/types').PromotionConflict[]} */
   const all = useResource('/promotions/conflicts').data?.data ?? [];
   const checkout = useResource(all.length > 0 && may('settings:read') && '/config/checkout');
   const isLimited = checkout.data?.coupons_per_order_max === 1;
   const { data, loading } = useList(isLimited && '/promotions', { status_in: 'ACTIVE' });
   if (isLimited ? loading : may('settings:read') && checkout.loading) return [];
-  /** @type {import('../../types').Promotion[]} */
+  /** @type {import('../../../browser/types').Promotion[]} */
   const promotions = (isLimited && data?.data) || [];
   const limited = new Set(promotions.filter(one => one.needs_coupon && one.type !== 'FREE_SHIPPING').map(one => one.code));
   return all.filter(({ a, b }) => !(limited.has(a) && limited.has(b)));

@@ -1,9 +1,9 @@
 // The fields that differ between the types of promotions.
 
-import { digits } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { html } from '../../lib/ui.js';
-import { Check, Select } from '../../components/fields.js';
+import { digits } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Check, Select } from '../../../browser/components/fields.js';
 import { Count, Minor, Moment, Percent, Rows } from '../../components/inputs.js';
 import { Prices, Quantities, useSkus } from '../../components/skus.js';
 import { Scope } from './scope.js';

@@ -1,10 +1,10 @@
 // The products to which a promotion applies: categories and SKUs, with exceptions.
 
 import { useList } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
-import { html } from '../../lib/ui.js';
-import { Icon } from '../../components/basic.js';
-import { Check } from '../../components/fields.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Icon } from '../../../browser/components/basic.js';
+import { Check } from '../../../browser/components/fields.js';
 import { Chips, Group } from '../../components/inputs.js';
 import { Item, Menu } from '../../components/overlay.js';
 import { SkuFinder, useSkus } from '../../components/skus.js';

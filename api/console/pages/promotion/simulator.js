@@ -2,9 +2,9 @@
 // code on the server.
 
 import { useResource } from '../../lib/api.js';
-import { split } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { html } from '../../lib/ui.js';
+import { split } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html } from '../../../browser/lib/ui.js';
 import { PlaceFields } from '../../components/address.js';
 import { Explanation, useQuote } from '../../components/bill.js';
 import { useLevels, useShippingMethods } from '../../components/choices.js';
@@ -26,7 +26,7 @@ function useSample({ scope, prices, currency }) {
   );
   const skus = useSkus(named);
   const query = { status_in: 'ACTIVE', category_id: scope?.category_ids?.[0], limit: CANDIDATES_MAX };
-  /** @type {import('../../types').Product[]} */
+  /** @type {import('../../../browser/types').Product[]} */
   const products = useResource(!named.length && '/products', query).data?.data ?? [];
   // A named product in another currency may have a price from a price list. If not, the quote says so.
   const sku_id =

@@ -1,9 +1,9 @@
 // The two questions before a new promotion: how buyers get it, and what it offers.
 
-import { t } from '../../lib/i18n.js';
-import { href, route } from '../../lib/router.js';
-import { html } from '../../lib/ui.js';
-import { Icon } from '../../components/basic.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href, route } from '../../../browser/lib/router.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Icon } from '../../../browser/components/basic.js';
 import { Page } from '../../components/page.js';
 import { types } from './types.js';
 

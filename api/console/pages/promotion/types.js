@@ -1,7 +1,7 @@
 // The types of promotions: their names, their own fields with initial values, and their offer in words.
 
-import { money, rateText } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
+import { money, rateText } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
 
 /** @returns {Record<string, { name: string, example: string, icon: string, blank: object }>} */
 export const types = () => ({

@@ -1,19 +1,19 @@
 // The differences of a reconciliation, each with what to do about it.
 
 import { useList } from '../../lib/api.js';
-import { money } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
+import { money } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
 import { session } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
+import { html } from '../../../browser/lib/ui.js';
 import { ActionButtons } from '../../components/actions.js';
-import { Badge } from '../../components/basic.js';
-import { Text } from '../../components/fields.js';
+import { Badge } from '../../../browser/components/basic.js';
+import { Text } from '../../../browser/components/fields.js';
 import { Card, Pairs } from '../../components/page.js';
 import { copyable, orderLink, Principal } from '../../components/payments.js';
 import { Banner, Fault } from '../../components/state.js';
 
-/** @typedef {import('../../types').Difference} Difference */
+/** @typedef {import('../../../browser/types').Difference} Difference */
 
 const kinds = () => ({ PAYMENT: t('Payment'), REFUND: t('Refund'), REVERSAL: t('Reversal') });
 
@@ -45,7 +45,7 @@ const advice = () => ({
   BOOK_WON_DISPUTE: t('You have won a dispute, and its money is back. Book it.'),
 });
 
-/** @param {{ of: import('../../types').Reconciliation }} props */
+/** @param {{ of: import('../../../browser/types').Reconciliation }} props */
 export function Differences({ of: { id, unlisted_differences: n } }) {
   const path = `/reconciliations/${id}/differences`;
   const { data, error } = useList(path);

@@ -1,8 +1,8 @@
 // Uploads a provider's statement of a day, and explains why a file was rejected.
 
 import { sendFile } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
-import { html, useState } from '../../lib/ui.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { DropFile } from '../../components/drop-file.js';
 import { useWrite } from '../../components/edit.js';
 import { Optional } from '../../components/inputs.js';

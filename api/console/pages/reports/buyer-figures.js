@@ -1,6 +1,6 @@
 // The figures of the reports on buyers, by their names in the API, with their definitions.
 
-import { t } from '../../lib/i18n.js';
+import { t } from '../../../browser/lib/i18n.js';
 
 /**
  * `terms` puts a ratio into words. `follows` marks a figure that changes after its period. `metric` is shown in its drill,

@@ -1,15 +1,15 @@
 // The reports on customers, visitors, payments, coupons and shipping, whose responses have one shape.
 
 import { useResource } from '../../lib/api.js';
-import { headcount, home, money, number, percent, periods as units } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { href, route, setQuery } from '../../lib/router.js';
+import { headcount, home, money, number, percent, periods as units } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href, route, setQuery } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
-import { Badge } from '../../components/basic.js';
+import { html, useState } from '../../../browser/lib/ui.js';
+import { Badge } from '../../../browser/components/basic.js';
 import { Bars } from '../../components/chart.js';
 import { paymentMethods } from '../../components/choices.js';
-import { Check } from '../../components/fields.js';
+import { Check } from '../../../browser/components/fields.js';
 import { Card } from '../../components/page.js';
 import { Banner, Empty } from '../../components/state.js';
 import { buyerReports } from './buyer-figures.js';

@@ -1,12 +1,12 @@
 // The tree of categories, as reports name it. A row of a report has only a category's own products.
 
 import { useList } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { may, session } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
+import { html } from '../../../browser/lib/ui.js';
 
 export function useCategoryTree(isNeeded = true) {
-  /** @type {import('../../types').CategoryInTree[]} */
+  /** @type {import('../../../browser/types').CategoryInTree[]} */
   const tree = useList(isNeeded && may('catalog:read') && '/categories/tree').data?.data ?? [];
   const byId = new Map(tree.map(one => [one.id, one]));
   const parents = new Set(tree.map(one => one.parent_id));

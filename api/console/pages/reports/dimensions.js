@@ -1,16 +1,16 @@
 // What sales are divided and filtered by.
 
 import { useResource } from '../../lib/api.js';
-import { number } from '../../lib/format.js';
-import { colon, t } from '../../lib/i18n.js';
+import { number } from '../../../browser/lib/format.js';
+import { colon, t } from '../../../browser/lib/i18n.js';
 import { isInUse } from '../../lib/places.js';
-import { placeName } from '../../lib/regions.js';
-import { route, setQuery } from '../../lib/router.js';
+import { placeName } from '../../../browser/lib/regions.js';
+import { route, setQuery } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
-import { Icon } from '../../components/basic.js';
+import { html, useState } from '../../../browser/lib/ui.js';
+import { Icon } from '../../../browser/components/basic.js';
 import { paymentMethods } from '../../components/choices.js';
-import { Check, Text } from '../../components/fields.js';
+import { Check, Text } from '../../../browser/components/fields.js';
 import { Item, Menu } from '../../components/overlay.js';
 import { Loading, Reason } from '../../components/state.js';
 import { useCategoryTree } from './categories.js';
@@ -38,7 +38,7 @@ export const dimensions = () => ({
 export const offeredDimensions = (chosen = []) =>
   Object.entries(dimensions()).filter(([id]) => id !== 'agent' || isInUse('AGENTS') || chosen.includes(id));
 
-/** @param {import('../../types').SalesKey} key */
+/** @param {import('../../../browser/types').SalesKey} key */
 export function keyName({ dim, id, name }) {
   if (id === 'none') return name;
   if (dim === 'provider') return paymentMethods()[id]?.name ?? name;

@@ -1,13 +1,13 @@
 // What is behind a number of a report: its categories, products, SKUs and orders. Each level adds up to the number.
 
 import { useResource } from '../../lib/api.js';
-import { money, number } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
+import { money, number } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { placeOf } from '../../lib/places.js';
-import { href, route, setQuery } from '../../lib/router.js';
-import { html } from '../../lib/ui.js';
-import { Badge, Time } from '../../components/basic.js';
-import { Segments } from '../../components/fields.js';
+import { href, route, setQuery } from '../../../browser/lib/router.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Badge, Time } from '../../../browser/components/basic.js';
+import { Segments } from '../../../browser/components/fields.js';
 import { Card, Page } from '../../components/page.js';
 import { customerName } from '../../components/past-orders.js';
 import { Empty } from '../../components/state.js';
@@ -148,7 +148,7 @@ export default function Drill() {
   `;
 }
 
-/** @param {{ orders: import('../../types').DrilledOrder[], total?: any, metrics: string[], main: string }} props */
+/** @param {{ orders: import('../../../browser/types').DrilledOrder[], total?: any, metrics: string[], main: string }} props */
 function Orders({ orders, total, metrics, main }) {
   if (!orders.length) return html`<${Empty} title=${t('No orders')} />`;
   const [isSales, hasMinutes] = [orders.some(one => one.figures), orders.some(one => one.minutes !== undefined)];

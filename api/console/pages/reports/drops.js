@@ -1,19 +1,19 @@
 // The episodes of unusually few orders, or of unusually many failed payments.
 
 import { useResource } from '../../lib/api.js';
-import { number, time, today, toShopTime } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
+import { number, time, today, toShopTime } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
-import { Badge } from '../../components/basic.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Badge } from '../../../browser/components/basic.js';
 import { Page } from '../../components/page.js';
 import { methodName } from '../../components/payments.js';
 import { Banner, Empty, Loading } from '../../components/state.js';
 import { DataTable } from '../../components/table.js';
 import { dropTitle } from '../today/figures.js';
 
-/** @typedef {import('../../types').SalesDrop} SalesDrop */
+/** @typedef {import('../../../browser/types').SalesDrop} SalesDrop */
 
 const PATH = '/reports/drops';
 /** Number of orders in two weeks below which the check finds no drop. */

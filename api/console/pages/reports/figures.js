@@ -1,9 +1,9 @@
 // A figure of a report: its value, its change, its definition, and the link to its orders.
 
-import { money, number } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { href, route } from '../../lib/router.js';
-import { html } from '../../lib/ui.js';
+import { money, number } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href, route } from '../../../browser/lib/router.js';
+import { html } from '../../../browser/lib/ui.js';
 import { Menu } from '../../components/overlay.js';
 import { changeText, valueOf } from '../today/figures.js';
 

@@ -1,12 +1,12 @@
 // The sales of the next seven days, and how far earlier forecasts were off.
 
 import { useResource } from '../../lib/api.js';
-import { home, money, number, percent, time } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { route, setQuery } from '../../lib/router.js';
-import { html } from '../../lib/ui.js';
+import { home, money, number, percent, time } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { route, setQuery } from '../../../browser/lib/router.js';
+import { html } from '../../../browser/lib/ui.js';
 import { Chart, Legend } from '../../components/chart.js';
-import { Segments } from '../../components/fields.js';
+import { Segments } from '../../../browser/components/fields.js';
 import { Card } from '../../components/page.js';
 import { Empty } from '../../components/state.js';
 import { Definition, ReportFigure } from './figures.js';
@@ -14,7 +14,7 @@ import { ReportFrame } from './frame.js';
 import { GoodsChoice, goodsQuery } from './goods.js';
 import { chosenCurrency } from './range.js';
 
-/** @typedef {import('../../types').ForecastSeries} Series */
+/** @typedef {import('../../../browser/types').ForecastSeries} Series */
 
 /** Days of history in the chart. A phone has room for fewer. */
 const SHOWN_DAYS = innerWidth < 640 ? 14 : 35;
@@ -58,12 +58,12 @@ export default function Forecast() {
       currencies=${currenciesOf(report.data?.net_sales ?? [])}
       without=${['range', 'compare']}
       tools=${html`<${GoodsChoice} />`}>
-      ${(/** @type {import('../../types').ForecastReport} */ data) => html`<${Week} ...${data} />`}
+      ${(/** @type {import('../../../browser/types').ForecastReport} */ data) => html`<${Week} ...${data} />`}
     <//>
   `;
 }
 
-/** @param {import('../../types').ForecastReport} props */
+/** @param {import('../../../browser/types').ForecastReport} props */
 function Week({ name, units, net_sales }) {
   const currency = chosenCurrency(currenciesOf(net_sales));
   const amounts = net_sales.find(one => one.currency === currency && one.total);

@@ -5,19 +5,19 @@
 //   html`<${ReportFrame} title=… path="/reports/payments" query=${query} report=${report}>${data => html`…`}<//>`
 
 import { get, useRefreshEvery } from '../../lib/api.js';
-import { download } from '../../lib/browser.js';
-import { today, zone } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { setQuery } from '../../lib/router.js';
+import { download } from '../../../browser/lib/browser.js';
+import { today, zone } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { setQuery } from '../../../browser/lib/router.js';
 import { session } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { AsOfChoice, pastText } from '../../components/as-of.js';
-import { Icon } from '../../components/basic.js';
-import { Segments, Select, Text } from '../../components/fields.js';
+import { Icon } from '../../../browser/components/basic.js';
+import { Segments, Select, Text } from '../../../browser/components/fields.js';
 import { Item, Menu } from '../../components/overlay.js';
 import { Page, UnloadedCard } from '../../components/page.js';
 import { Banner } from '../../components/state.js';
-import { toast } from '../../components/toast.js';
+import { toast } from '../../../browser/components/toast.js';
 import { ScopeLine } from '../staff/report-scope.js';
 import { chosenComparison, chosenCurrency, chosenRange, comparisons, periodText, presets } from './range.js';
 

@@ -1,12 +1,12 @@
 // Restricts a report about goods to a category, a product or a SKU.
 
 import { useResource } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
-import { route, setQuery } from '../../lib/router.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { route, setQuery } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
-import { Icon } from '../../components/basic.js';
-import { Select } from '../../components/fields.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Icon } from '../../../browser/components/basic.js';
+import { Select } from '../../../browser/components/fields.js';
 import { Finder } from '../../components/finder.js';
 import { locationOptions, useLocations } from '../../components/locations.js';
 import { Menu } from '../../components/overlay.js';
@@ -56,8 +56,8 @@ export function GoodsChoice() {
             label=${t('Product')}
             placeholder=${t('Name or SKU')}
             path="/products"
-            show=${(/** @type {import('../../types').Product} */ one) => [one.title, '']}
-            onPick=${(/** @type {import('../../types').Product} */ one) => choose({ product_id: one.id })}
+            show=${(/** @type {import('../../../browser/types').Product} */ one) => [one.title, '']}
+            onPick=${(/** @type {import('../../../browser/types').Product} */ one) => choose({ product_id: one.id })}
           />
         </div>
       <//>

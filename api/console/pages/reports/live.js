@@ -1,12 +1,12 @@
 // The shop's day on a whole screen. Passers-by may see it, so it has nothing about any buyer.
 
 import { get, heard, isTemporary } from '../../lib/api.js';
-import { clock, money, number, time } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { route } from '../../lib/router.js';
+import { clock, money, number, time } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { route } from '../../../browser/lib/router.js';
 import { may, session } from '../../lib/session.js';
-import { html, useEffect, useRef, useState } from '../../lib/ui.js';
-import { Badge, Icon, Money, OrderNo, Time } from '../../components/basic.js';
+import { html, useEffect, useRef, useState } from '../../../browser/lib/ui.js';
+import { Badge, Icon, Money, OrderNo, Time } from '../../../browser/components/basic.js';
 import { Card, Figure, UnloadedCard } from '../../components/page.js';
 import { Banner, Empty, Fault, Loading } from '../../components/state.js';
 import {
@@ -84,7 +84,7 @@ export default function Live() {
       if (document.fullscreenElement) document.exitFullscreen();
     };
   }, []);
-  const live = /** @type {import('../../types').LiveSales | undefined} */ (data);
+  const live = /** @type {import('../../../browser/types').LiveSales | undefined} */ (data);
   const day = live?.today;
   const total = chosenTotal(day);
   const isStale = !!at && clock() - at > STALE_MS && !isIncomplete(live);
@@ -167,7 +167,7 @@ const ListCard = ({ title, polled: { error }, rows, empty }) => html`
 /** @param {{ cell?: string }} props */
 function LatestSales({ cell }) {
   const polled = usePolled(!!cell && '/reports/drill', { cell, level: 'orders', metrics: 'total_sales', limit: ROWS });
-  const rows = polled.data?.orders.map((/** @type {import('../../types').DrilledOrder} */ one) => html`
+  const rows = polled.data?.orders.map((/** @type {import('../../../browser/types').DrilledOrder} */ one) => html`
     <li key=${one.number + one.step + one.at}>
       <span class="two-lines">
         <span class="cut">${one.order_no ? html`<${OrderNo} short of=${one.order_no} />` : one.number}</span>
@@ -187,7 +187,7 @@ function LatestSales({ cell }) {
 
 function LowestStock() {
   const polled = usePolled('/stock', { low: 1, sort: 'available', limit: ROWS });
-  const rows = polled.data?.data.map((/** @type {import('../../types').StockLevel} */ one) => html`
+  const rows = polled.data?.data.map((/** @type {import('../../../browser/types').StockLevel} */ one) => html`
     <li key=${one.sku_id}>
       <span class="two-lines">
         <span class="cut">${one.name}</span>

@@ -1,8 +1,8 @@
 // The chart of one figure in the periods of a report, with the compared range as a dashed line.
 
-import { clock, digits, money, number } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { html, useState } from '../../lib/ui.js';
+import { clock, digits, money, number } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { Chart, Legend } from '../../components/chart.js';
 import { DrillLink, drillHref, valueOf } from './figures.js';
 import { Choice } from './frame.js';

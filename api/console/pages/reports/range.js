@@ -1,8 +1,8 @@
 // The range, the comparison and the currency of a report. They are part of the address.
 
-import { home, time, today, zone } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { route } from '../../lib/router.js';
+import { home, time, today, zone } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { route } from '../../../browser/lib/router.js';
 
 const DAY_MS = 86_400_000;
 

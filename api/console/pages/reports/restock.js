@@ -1,28 +1,28 @@
 // What to move between locations, and what to order from suppliers.
 
 import { get, send, useResource } from '../../lib/api.js';
-import { number } from '../../lib/format.js';
-import { colon, t } from '../../lib/i18n.js';
-import { href, route, setQuery } from '../../lib/router.js';
+import { number } from '../../../browser/lib/format.js';
+import { colon, t } from '../../../browser/lib/i18n.js';
+import { href, route, setQuery } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
-import { Icon } from '../../components/basic.js';
+import { html, useState } from '../../../browser/lib/ui.js';
+import { Icon } from '../../../browser/components/basic.js';
 import { useWrite } from '../../components/edit.js';
-import { Select } from '../../components/fields.js';
+import { Select } from '../../../browser/components/fields.js';
 import { useLocations } from '../../components/locations.js';
 import { Menu } from '../../components/overlay.js';
 import { Card, Pairs } from '../../components/page.js';
 import { Banner, Empty, Reason } from '../../components/state.js';
-import { toast } from '../../components/toast.js';
+import { toast } from '../../../browser/components/toast.js';
 import { Definition, ReportFigure } from './figures.js';
 import { ReportFrame } from './frame.js';
 import { GoodsChoice, goodsQuery, LocationChoice, moreRowsText, ROWS_MAX } from './goods.js';
 
-/** @typedef {import('../../types').RestockReport} Report */
-/** @typedef {import('../../types').RestockAdvice} Advice */
+/** @typedef {import('../../../browser/types').RestockReport} Report */
+/** @typedef {import('../../../browser/types').RestockAdvice} Advice */
 /**
  * A move, which has a `source`, or an order from a supplier. `transferId` is set once it has been followed.
- * @typedef {{ key: string, row: Advice, units: number, transfer: import('../../types').NewTransfer, source?: string, transferId?: string }} Step
+ * @typedef {{ key: string, row: Advice, units: number, transfer: import('../../../browser/types').NewTransfer, source?: string, transferId?: string }} Step
  */
 
 const LEAD_DAYS = [1, 2, 3, 5, 7, 10, 14, 21, 30, 45, 60, 90];

@@ -1,13 +1,13 @@
 // The groups of a report of sales or of a drill, with their total. Each number leads to its rows.
 
-import { t } from '../../lib/i18n.js';
-import { html } from '../../lib/ui.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html } from '../../../browser/lib/ui.js';
 import { Empty } from '../../components/state.js';
 import { useCategoryTree } from './categories.js';
 import { keyName } from './dimensions.js';
 import { Change, Definition, drillHref, salesFigures, salesText, valueOf } from './figures.js';
 
-/** @typedef {import('../../types').SalesRow} SalesRow */
+/** @typedef {import('../../../browser/types').SalesRow} SalesRow */
 
 /** A phone has room only for the main figure, and for the base of the tax. @param {string} metric @param {string} main */
 const figureClass = (metric, main) => (metric === main || metric === 'taxable' ? 'end' : 'end not-phone');

@@ -1,11 +1,11 @@
 // What the stock is worth, and how fast it sells.
 
 import { useResource } from '../../lib/api.js';
-import { money, number } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { href, route, setQuery } from '../../lib/router.js';
-import { html } from '../../lib/ui.js';
-import { Select } from '../../components/fields.js';
+import { money, number } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href, route, setQuery } from '../../../browser/lib/router.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Select } from '../../../browser/components/fields.js';
 import { Card } from '../../components/page.js';
 import { Empty } from '../../components/state.js';
 import { useCategoryTree } from './categories.js';
@@ -14,8 +14,8 @@ import { ReportFrame } from './frame.js';
 import { GoodsChoice, goodsQuery, LocationChoice, moreRowsText, ROWS_MAX } from './goods.js';
 import { chosenCurrency, chosenRange } from './range.js';
 
-/** @typedef {import('../../types').StockReport} Report */
-/** @typedef {import('../../types').StockReportTotal} Sums */
+/** @typedef {import('../../../browser/types').StockReport} Report */
+/** @typedef {import('../../../browser/types').StockReportTotal} Sums */
 
 /** The groupings, each with its name, and that of the group without a key. @returns {Record<string, string[]>} */
 const groupings = () => ({
@@ -84,7 +84,7 @@ export default function StockValue() {
   const dim = Object.hasOwn(groupings(), asked) ? asked : 'category';
   const query = { from, to, dim, ...goodsQuery(), location_id, as_of };
   const report = useResource('/reports/stock', { ...query, limit: ROWS_MAX });
-  /** @type {import('../../types').Money[]} */
+  /** @type {import('../../../browser/types').Money[]} */
   const values = report.data ? [...report.data.totals.retail_value, ...(report.data.totals.cost_value ?? [])] : [];
   const currencies = [...new Set(values.map(one => one.currency))];
   return html`
@@ -124,7 +124,7 @@ function Groups({ report, dim, currency }) {
     if (dim === 'sku') return href(`/stock/${key}`);
     return href('/reports/stock', { ...route.value.query, [`${dim}_id`]: key, dim: dim === 'product' ? 'sku' : 'product' });
   };
-  /** @param {import('../../types').StockReportRow} row */
+  /** @param {import('../../../browser/types').StockReportRow} row */
   const line = row => {
     const name = path(row.key) || (row.name ?? unnamed);
     return html`

@@ -1,14 +1,14 @@
 // The invoices of a period beside its sales, with the orders that are in only one of them.
 
-import { money } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
+import { money } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
+import { html } from '../../../browser/lib/ui.js';
 import { Card } from '../../components/page.js';
 import { Banner } from '../../components/state.js';
 
-/** @typedef {import('../../types').InvoiceGap} InvoiceGap */
+/** @typedef {import('../../../browser/types').InvoiceGap} InvoiceGap */
 
 const reasons = () => ({
   UNPAID: t('Unpaid'),
@@ -27,7 +27,7 @@ const row = (label, { total, tax }, tone) => html`
   </tr>
 `;
 
-/** @param {import('../../types').InvoiceGapOrder} order */
+/** @param {import('../../../browser/types').InvoiceGapOrder} order */
 function orderRow(order) {
   const number = may('orders:read') ? html`<a href=${href(`/orders/${order.order_no}`)}>${order.number}</a>` : order.number;
   const label = html`
@@ -51,7 +51,7 @@ function gapRows(name, gap) {
   ];
 }
 
-/** @param {{ of: import('../../types').InvoiceComparison, currency: string }} props */
+/** @param {{ of: import('../../../browser/types').InvoiceComparison, currency: string }} props */
 export function InvoiceComparison({ of, currency }) {
   if (!of.complete)
     return html`<${Banner} text=${t('This period has too many orders to compare them with invoices. Choose a shorter one.')} />`;

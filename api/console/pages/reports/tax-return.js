@@ -1,16 +1,16 @@
 // The sales of a period as tax returns divide them: by reason, place and rate.
 
 import { useResource } from '../../lib/api.js';
-import { money } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
+import { money } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
 import { taxFlags, taxPlaceName, taxRateText, taxReasons } from '../../lib/tax-reasons.js';
-import { html } from '../../lib/ui.js';
+import { html } from '../../../browser/lib/ui.js';
 import { Card } from '../../components/page.js';
 import { Reason } from '../../components/state.js';
 import { ReportExport } from './frame.js';
 
-/** @typedef {import('../../types').TaxReturnRow} TaxReturnRow */
+/** @typedef {import('../../../browser/types').TaxReturnRow} TaxReturnRow */
 
 const PATH = '/reports/tax-return';
 
@@ -43,7 +43,7 @@ function row(one) {
   `;
 }
 
-/** @param {import('../../types').TaxFlaggedOrder} order */
+/** @param {import('../../../browser/types').TaxFlaggedOrder} order */
 const flaggedOrder = ({ order_no, number, flags }) => html`
   <li class="card-part" key=${order_no}>
     <a href=${href(`/orders/${order_no}`)}>${number}</a>

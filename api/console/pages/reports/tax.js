@@ -1,12 +1,12 @@
 // The report of tax: taxed and untaxed sales and the tax, by rate and by region.
 
 import { useResource } from '../../lib/api.js';
-import { money } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { route, setQuery } from '../../lib/router.js';
+import { money } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { route, setQuery } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
-import { Check } from '../../components/fields.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Check } from '../../../browser/components/fields.js';
 import { Card } from '../../components/page.js';
 import { ReportFigure, SalesFigure } from './figures.js';
 import { ReportFrame } from './frame.js';

@@ -1,21 +1,21 @@
 // The paid orders that lack tax because their place had no rate, and their correction in bulk.
 
 import { send, useResource } from '../../lib/api.js';
-import { money } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { href, route, setQuery } from '../../lib/router.js';
+import { money } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href, route, setQuery } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
 import { taxObstacles, taxPlaceName } from '../../lib/tax-reasons.js';
-import { html, useState } from '../../lib/ui.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { useWrite } from '../../components/edit.js';
-import { Text } from '../../components/fields.js';
+import { Text } from '../../../browser/components/fields.js';
 import { ActionDialog } from '../../components/overlay.js';
 import { Card, Page } from '../../components/page.js';
 import { Banner, Empty } from '../../components/state.js';
 import { ReportBody, ReportExport } from './frame.js';
 
-/** @typedef {import('../../types').UntaxedOrder} UntaxedOrder */
-/** @typedef {import('../../types').UntaxedSalesReport} UntaxedSalesReport */
+/** @typedef {import('../../../browser/types').UntaxedOrder} UntaxedOrder */
+/** @typedef {import('../../../browser/types').UntaxedSalesReport} UntaxedSalesReport */
 
 const PATH = '/reports/untaxed-sales';
 /** Number of orders in one request. */

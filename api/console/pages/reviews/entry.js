@@ -1,19 +1,19 @@
 // One review in full, with what staff can do about it.
 
 import { send } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
+import { html } from '../../../browser/lib/ui.js';
 import { ActionButtons, Button } from '../../components/actions.js';
-import { Badge, Time } from '../../components/basic.js';
+import { Badge, Time } from '../../../browser/components/basic.js';
 import { FormDialog } from '../../components/dialog-form.js';
 import { useWrite } from '../../components/edit.js';
-import { Text } from '../../components/fields.js';
+import { Text } from '../../../browser/components/fields.js';
 import { Optional } from '../../components/inputs.js';
 import { Reason } from '../../components/state.js';
 
-/** @typedef {import('../../types').Review} Review */
+/** @typedef {import('../../../browser/types').Review} Review */
 
 /** @returns {import('../../lib/payments.js').Statuses} */
 const statuses = () => ({

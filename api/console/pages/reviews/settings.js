@@ -1,19 +1,19 @@
 // The rules of reviews, and the offer to request them after a delivery.
 
 import { send, useList } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
+import { html } from '../../../browser/lib/ui.js';
 import { FormDialog } from '../../components/dialog-form.js';
-import { Check } from '../../components/fields.js';
+import { Check } from '../../../browser/components/fields.js';
 import { Count } from '../../components/inputs.js';
 import { Banner } from '../../components/state.js';
 import { reasons } from '../automations/words.js';
 
 export const SETTINGS = '/settings/reviews';
 
-/** @param {{ of: import('../../types').ReviewSettings, onClose: () => void }} props */
+/** @param {{ of: import('../../../browser/types').ReviewSettings, onClose: () => void }} props */
 export const SettingsDialog = ({ of, onClose }) => html`
   <${FormDialog}
     title=${t('Review settings')}
@@ -38,7 +38,7 @@ export const SettingsDialog = ({ of, onClose }) => html`
 
 /** Offers the automation, or says why the existing one sends nothing. */
 export function RequestOffer() {
-  /** @type {import('../../types').ListedAutomation[] | undefined} */
+  /** @type {import('../../../browser/types').ListedAutomation[] | undefined} */
   const all = useList(may('orders:write') && may('notifications:write') && '/automations').data?.data;
   const own = all?.find(one => one.steps.some(step => step.action === 'REQUEST_REVIEW'));
   if (own?.obstacle)

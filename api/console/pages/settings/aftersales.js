@@ -1,10 +1,10 @@
 // The rules of after-sales cases: who approves them, their deadlines, and which are flagged.
 
-import { caseKinds } from '../../lib/fulfilment.js';
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
-import { html } from '../../lib/ui.js';
-import { Check } from '../../components/fields.js';
+import { caseKinds } from '../../../browser/lib/fulfilment.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Check } from '../../../browser/components/fields.js';
 import { Card } from '../../components/page.js';
 import { editorPage, FieldCard } from './frame.js';
 

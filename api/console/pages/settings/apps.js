@@ -1,15 +1,15 @@
 // The servers that the shop calls, and the payment methods that it defines.
 
 import { send, useList } from '../../lib/api.js';
-import { comma, t } from '../../lib/i18n.js';
+import { comma, t } from '../../../browser/lib/i18n.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { Button } from '../../components/actions.js';
-import { Badge, Tool } from '../../components/basic.js';
+import { Badge, Tool } from '../../../browser/components/basic.js';
 import { labelOf } from '../../components/choices.js';
 import { FormDialog } from '../../components/dialog-form.js';
 import { useWrite } from '../../components/edit.js';
-import { Check, Text } from '../../components/fields.js';
+import { Check, Text } from '../../../browser/components/fields.js';
 import { Choices } from '../../components/inputs.js';
 import { Card, UnloadedCard } from '../../components/page.js';
 import { Secret } from '../../components/secret.js';
@@ -17,7 +17,7 @@ import { Banner, Empty, Reason } from '../../components/state.js';
 import { SettingsPage } from './frame.js';
 import { OwnMethods } from './own-methods.js';
 
-/** @typedef {import('../../types').App} App */
+/** @typedef {import('../../../browser/types').App} App */
 
 const PATH = '/apps';
 
@@ -76,7 +76,7 @@ export default function Apps() {
 function Row({ of: app, onEdit, onSecret }) {
   const { name } = app;
   const { busy, problem, run } = useWrite();
-  const [result, setResult] = useState(/** @type {import('../../types').AppCheck | null} */ (null));
+  const [result, setResult] = useState(/** @type {import('../../../browser/types').AppCheck | null} */ (null));
   const [isRotating, setRotating] = useState(false);
   const check = async () => {
     setResult(null);

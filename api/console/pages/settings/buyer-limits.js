@@ -1,10 +1,10 @@
 // The parts of the checkout settings that limit what customers and guests can order.
 
-import { currencies, home } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { countries, placeName } from '../../lib/regions.js';
-import { html } from '../../lib/ui.js';
-import { Select } from '../../components/fields.js';
+import { currencies, home } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { countries, placeName } from '../../../browser/lib/regions.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Select } from '../../../browser/components/fields.js';
 import { Chips, Group, Minor } from '../../components/inputs.js';
 import { FieldCard } from './frame.js';
 

@@ -2,8 +2,8 @@
 
 import { useList } from '../../lib/api.js';
 import { isLocal } from '../../lib/foreign.js';
-import { t } from '../../lib/i18n.js';
-import { html } from '../../lib/ui.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html } from '../../../browser/lib/ui.js';
 import { Card, UnloadedCard } from '../../components/page.js';
 import { trackingServices } from '../../components/tracking-services.js';
 import { SettingsPage } from './frame.js';

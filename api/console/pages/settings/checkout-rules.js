@@ -1,13 +1,13 @@
 // The shop's own reasons to reject an order, or some payment methods for it.
 
 import { send, useList } from '../../lib/api.js';
-import { comma, t } from '../../lib/i18n.js';
+import { comma, t } from '../../../browser/lib/i18n.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
-import { Tool } from '../../components/basic.js';
+import { html, useState } from '../../../browser/lib/ui.js';
+import { Tool } from '../../../browser/components/basic.js';
 import { useSetting } from '../../components/choices.js';
 import { FormDialog } from '../../components/dialog-form.js';
-import { Select, Text } from '../../components/fields.js';
+import { Select, Text } from '../../../browser/components/fields.js';
 import { AddButton, Choices } from '../../components/inputs.js';
 import { Card, UnloadedCard } from '../../components/page.js';
 import { methodName } from '../../components/payments.js';
@@ -16,7 +16,7 @@ import { languageOptions, useShopLanguages } from '../../components/translations
 import { ConditionEditor } from '../conditions/editor.js';
 import { SettingsPage } from './frame.js';
 
-/** @typedef {import('../../types').CheckoutRule} Rule */
+/** @typedef {import('../../../browser/types').CheckoutRule} Rule */
 
 const PATH = '/checkout-rules';
 /** @type {Partial<Rule>} */

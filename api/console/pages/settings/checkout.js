@@ -1,5 +1,5 @@
-import { t } from '../../lib/i18n.js';
-import { html } from '../../lib/ui.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html } from '../../../browser/lib/ui.js';
 import { BuyerLimits, Countries } from './buyer-limits.js';
 import { editorPage, FieldCard } from './frame.js';
 

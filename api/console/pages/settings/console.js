@@ -1,13 +1,13 @@
 // Moves the console to a host of its own. An owner does so at the new address, which proves that it works.
 
 import { send, useResource } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
 import { end, may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { Button } from '../../components/actions.js';
 import { FormDialog } from '../../components/dialog-form.js';
-import { Text } from '../../components/fields.js';
+import { Text } from '../../../browser/components/fields.js';
 import { UnloadedCard } from '../../components/page.js';
 import { Banner } from '../../components/state.js';
 import { FieldCard, SettingsPage } from './frame.js';
@@ -43,7 +43,7 @@ function Preparation({ shop }) {
   `;
 }
 
-/** @param {{ of: import('../../types').ConsoleSettings, shop: URL | null }} props */
+/** @param {{ of: import('../../../browser/types').ConsoleSettings, shop: URL | null }} props */
 function Steps({ of: { console_url, version }, shop }) {
   const [isAsking, setAsking] = useState(false);
   if (!console_url && !shop) return html`<a href=${href('/settings')}>${t('Enter the shop’s public address')}</a>`;

@@ -1,8 +1,8 @@
 // The sources of a country's file, and what it leaves to the merchant.
 
-import { time } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { html } from '../../lib/ui.js';
+import { time } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html } from '../../../browser/lib/ui.js';
 
 /** A file can also have sentences of its own. */
 const omissions = () =>
@@ -36,7 +36,7 @@ const omissions = () =>
     ['RETURN_COLLECTION', t('Collecting returned goods at your own cost')],
   ]);
 
-/** @param {Pick<import('../../types').AppliedCountry, 'sources' | 'omits'> & { open?: boolean }} props */
+/** @param {Pick<import('../../../browser/types').AppliedCountry, 'sources' | 'omits'> & { open?: boolean }} props */
 export const CountryNotes = ({ sources, omits, open }) => html`
   <details class="more small" open=${open}>
     <summary class="strong">${t('What is not covered')}</summary>

@@ -1,21 +1,21 @@
 // Shows what a country's file would change, and applies it.
 
 import { send, useResource } from '../../lib/api.js';
-import { home, money, number, time } from '../../lib/format.js';
-import { comma, t } from '../../lib/i18n.js';
-import { placeName } from '../../lib/regions.js';
+import { home, money, number, time } from '../../../browser/lib/format.js';
+import { comma, t } from '../../../browser/lib/i18n.js';
+import { placeName } from '../../../browser/lib/regions.js';
 import { taxPlaceName } from '../../lib/tax-reasons.js';
-import { html, useState } from '../../lib/ui.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { useQuote } from '../../components/bill.js';
 import { useWrite } from '../../components/edit.js';
-import { Check } from '../../components/fields.js';
+import { Check } from '../../../browser/components/fields.js';
 import { Choices, Optional } from '../../components/inputs.js';
 import { ActionDialog } from '../../components/overlay.js';
 import { Banner, Loading } from '../../components/state.js';
 import { roleNames } from '../shop/page-words.js';
 import { CountryNotes } from './country-notes.js';
 
-/** @typedef {import('../../types').CountryDifference} Difference */
+/** @typedef {import('../../../browser/types').CountryDifference} Difference */
 
 /** More rates than these are folded. */
 const OPEN_RATES_MAX = 8;
@@ -118,11 +118,13 @@ export function CountryPreview({ file, onClose }) {
   const [answers, setAnswers] = useState(/** @type {Record<string, boolean>} */ ({}));
   const { busy, problem, run } = useWrite(onClose);
   const tax = useResource('/config/tax').data;
-  /** @type {import('../../types').ProposedRegion[]} */
+  /** @type {import('../../../browser/types').ProposedRegion[]} */
   const regions = useResource(!!tax && !tax.policy?.home_region && '/setup/proposal').data?.tax_regions ?? [];
 
   const preview = useQuote('/setup/country?dry_run=true', { file, region, ...answers });
-  const shown = /** @type {import('../../types').AppliedCountry | undefined} */ (/** @type {unknown} */ (preview.quote));
+  const shown = /** @type {import('../../../browser/types').AppliedCountry | undefined} */ (
+    /** @type {unknown} */ (preview.quote)
+  );
   const differences = shown?.differences ?? [];
   const changes = differences.filter(one => !one.is_kept);
   const kept = differences.filter(one => one.is_kept);

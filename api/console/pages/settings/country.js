@@ -2,12 +2,12 @@
 
 import { useResource } from '../../lib/api.js';
 import { showForeign, showsForeign } from '../../lib/foreign.js';
-import { t } from '../../lib/i18n.js';
-import { placeName } from '../../lib/regions.js';
-import { route } from '../../lib/router.js';
-import { html, useState } from '../../lib/ui.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { placeName } from '../../../browser/lib/regions.js';
+import { route } from '../../../browser/lib/router.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { DropFile } from '../../components/drop-file.js';
-import { Check } from '../../components/fields.js';
+import { Check } from '../../../browser/components/fields.js';
 import { UnloadedCard } from '../../components/page.js';
 import { PictureField } from '../../components/picture-field.js';
 import { Banner } from '../../components/state.js';

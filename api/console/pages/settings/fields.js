@@ -2,22 +2,22 @@
 
 import { send, useList } from '../../lib/api.js';
 import { allCurrencies } from '../../lib/currencies.js';
-import { home } from '../../lib/format.js';
-import { shopLanguages, t } from '../../lib/i18n.js';
+import { home } from '../../../browser/lib/format.js';
+import { shopLanguages, t } from '../../../browser/lib/i18n.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
-import { Tool } from '../../components/basic.js';
+import { html, useState } from '../../../browser/lib/ui.js';
+import { Tool } from '../../../browser/components/basic.js';
 import { FormDialog } from '../../components/dialog-form.js';
-import { Check, Parsed, Select, Text } from '../../components/fields.js';
+import { Check, Parsed, Select, Text } from '../../../browser/components/fields.js';
 import { AddButton, Minor, Optional } from '../../components/inputs.js';
-import { OwnFieldInput, valueIn } from '../../components/own-field.js';
+import { OwnFieldInput, valueIn } from '../../../browser/components/own-field.js';
 import { Card, UnloadedCard } from '../../components/page.js';
 import { Empty } from '../../components/state.js';
 import { useShopLanguages } from '../../components/translations.js';
 import { ConditionEditor } from '../conditions/editor.js';
 import { SettingsPage } from './frame.js';
 
-/** @typedef {import('../../types').OwnField} OwnField */
+/** @typedef {import('../../../browser/types').OwnField} OwnField */
 /** @typedef {import('../../components/form.js').Binder} Binder */
 /** @typedef {import('../../components/form.js').Bound} Bound */
 

@@ -2,10 +2,10 @@
 
 import { send, useResource } from '../../lib/api.js';
 import { requests } from '../../lib/declarations.js';
-import { t } from '../../lib/i18n.js';
-import { route } from '../../lib/router.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { route } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html, useRef } from '../../lib/ui.js';
+import { html, useRef } from '../../../browser/lib/ui.js';
 import { withInputs } from '../../components/declared.js';
 import { tidy, useEditor } from '../../components/edit.js';
 import { Card, Page, UnloadedCard } from '../../components/page.js';

@@ -1,9 +1,9 @@
 // A storefront on another host: the sites that may call the API, and where links in messages lead.
 
-import { t } from '../../lib/i18n.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { isInUse } from '../../lib/places.js';
-import { html } from '../../lib/ui.js';
-import { Text } from '../../components/fields.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Text } from '../../../browser/components/fields.js';
 import { Rows } from '../../components/inputs.js';
 import { editorPage, FieldCard } from './frame.js';
 

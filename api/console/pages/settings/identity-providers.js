@@ -1,19 +1,19 @@
 // The identity providers at which staff or customers sign in.
 
 import { send, useList, useResource } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
-import { Copy } from '../../components/basic.js';
+import { html, useState } from '../../../browser/lib/ui.js';
+import { Copy } from '../../../browser/components/basic.js';
 import { FormDialog } from '../../components/dialog-form.js';
 import { useWrite } from '../../components/edit.js';
-import { Check, Text } from '../../components/fields.js';
+import { Check, Text } from '../../../browser/components/fields.js';
 import { ActionDialog } from '../../components/overlay.js';
 import { Card } from '../../components/page.js';
 import { Banner } from '../../components/state.js';
 
-/** @typedef {import('../../types').IdentityProvider} Provider */
+/** @typedef {import('../../../browser/types').IdentityProvider} Provider */
 
 /** @param {{ forCustomers?: boolean }} props */
 export function IdentityProviders({ forCustomers = false }) {

@@ -1,11 +1,11 @@
 // The index of the settings, and that of the area for operators and developers. A search covers both.
 
-import { t } from '../../lib/i18n.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { isInUse, placeOf, waitingIn } from '../../lib/places.js';
-import { go, href, route, setQuery } from '../../lib/router.js';
-import { html } from '../../lib/ui.js';
-import { Badge, Icon } from '../../components/basic.js';
-import { Text } from '../../components/fields.js';
+import { go, href, route, setQuery } from '../../../browser/lib/router.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Badge, Icon } from '../../../browser/components/basic.js';
+import { Text } from '../../../browser/components/fields.js';
 import { Card, Page } from '../../components/page.js';
 import { Empty } from '../../components/state.js';
 import { findSections } from './sections.js';

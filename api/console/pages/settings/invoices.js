@@ -2,12 +2,12 @@
 
 import { useResource } from '../../lib/api.js';
 import { showsChina } from '../../lib/foreign.js';
-import { home } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { EU } from '../../lib/regions.js';
-import { href } from '../../lib/router.js';
+import { home } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { EU } from '../../../browser/lib/regions.js';
+import { href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
+import { html } from '../../../browser/lib/ui.js';
 import { useSetting } from '../../components/choices.js';
 import { Decimal } from '../../components/inputs.js';
 import { Card, Pairs } from '../../components/page.js';
@@ -15,7 +15,7 @@ import { HeldNotice, useInvoiceCounter } from '../invoices/frame.js';
 import { editorPage, FieldCard } from './frame.js';
 
 function MailStatus() {
-  /** @type {import('../../types').NotificationChannel[] | undefined} */
+  /** @type {import('../../../browser/types').NotificationChannel[] | undefined} */
   const channels = useResource(may('notifications:read') && '/notification-channels').data?.data;
   const isMailed = channels?.some(one => one.status === 'ACTIVE' && one.scenes.includes('invoice.issued'));
   return (

@@ -1,6 +1,6 @@
-import { home } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { html } from '../../lib/ui.js';
+import { home } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html } from '../../../browser/lib/ui.js';
 import { Code, Rows } from '../../components/inputs.js';
 import { Card } from '../../components/page.js';
 import { editorPage, FieldCard } from './frame.js';

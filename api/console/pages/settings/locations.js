@@ -1,16 +1,16 @@
 // The locations of stock, and how orders choose among them.
 
 import { send, useList, useResource } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { PlaceFields } from '../../components/address.js';
-import { Icon, Tool } from '../../components/basic.js';
+import { Icon, Tool } from '../../../browser/components/basic.js';
 import { withInputs } from '../../components/declared.js';
 import { FormDialog } from '../../components/dialog-form.js';
 import { useEditor } from '../../components/edit.js';
-import { Text } from '../../components/fields.js';
+import { Text } from '../../../browser/components/fields.js';
 import { AddButton, Code, Count } from '../../components/inputs.js';
 import { useLocations } from '../../components/locations.js';
 import { Card, UnloadedCard } from '../../components/page.js';
@@ -19,8 +19,8 @@ import { Regions } from './shipping.js';
 
 const PATH = '/config/stock';
 
-/** @typedef {import('../../types').StockSettings} StockSettings */
-/** @typedef {Partial<import('../../types').Location>} Location */
+/** @typedef {import('../../../browser/types').StockSettings} StockSettings */
+/** @typedef {Partial<import('../../../browser/types').Location>} Location */
 
 export default function LocationSettings() {
   const { data: settings, error } = useResource(PATH);

@@ -1,12 +1,12 @@
 // What each mini program still lacks in the shop, and the command that builds it.
 
 import { useResource } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { miniPrograms } from '../../lib/mini-programs.js';
-import { href } from '../../lib/router.js';
+import { href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
-import { Copy, Icon } from '../../components/basic.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Copy, Icon } from '../../../browser/components/basic.js';
 import { Card, UnloadedCard } from '../../components/page.js';
 import { Empty } from '../../components/state.js';
 import { FieldCard, SettingsPage } from './frame.js';
@@ -14,8 +14,8 @@ import { FieldCard, SettingsPage } from './frame.js';
 /** @typedef {import('../../lib/mini-programs.js').MiniProgram} MiniProgram */
 /**
  * `channels` is absent for a person who may not read them.
- * @typedef {{ url: string, methods: string[], pages: import('../../types').StorefrontPageLink[],
- *   accounts: import('../../types').ProviderAccount[], channels?: import('../../types').NotificationChannel[] }} Shop
+ * @typedef {{ url: string, methods: string[], pages: import('../../../browser/types').StorefrontPageLink[],
+ *   accounts: import('../../../browser/types').ProviderAccount[], channels?: import('../../../browser/types').NotificationChannel[] }} Shop
  */
 
 /** @param {MiniProgram} program @param {Shop} shop */

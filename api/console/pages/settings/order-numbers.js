@@ -1,13 +1,13 @@
 // The prefix of order numbers, and where their count continues.
 
 import { send, useResource } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
-import { orderPrefixes } from '../../lib/orders.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { orderPrefixes } from '../../../browser/lib/orders.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
-import { Tool } from '../../components/basic.js';
+import { html, useState } from '../../../browser/lib/ui.js';
+import { Tool } from '../../../browser/components/basic.js';
 import { FormDialog } from '../../components/dialog-form.js';
-import { Text } from '../../components/fields.js';
+import { Text } from '../../../browser/components/fields.js';
 import { Card } from '../../components/page.js';
 
 const PATH = '/config/order-numbers';

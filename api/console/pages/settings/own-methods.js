@@ -1,23 +1,23 @@
 // The payment methods that the shop defines, with an app or without.
 
 import { send, useList } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { Button } from '../../components/actions.js';
-import { Badge, Tool } from '../../components/basic.js';
+import { Badge, Tool } from '../../../browser/components/basic.js';
 import { readOwnMethods, useSetting } from '../../components/choices.js';
 import { FormDialog } from '../../components/dialog-form.js';
 import { useWrite } from '../../components/edit.js';
-import { Text } from '../../components/fields.js';
+import { Text } from '../../../browser/components/fields.js';
 import { Optional } from '../../components/inputs.js';
 import { Card, UnloadedCard } from '../../components/page.js';
 import { Empty, Reason } from '../../components/state.js';
 import { languageOptions, useShopLanguages } from '../../components/translations.js';
 import { offerAtCheckout } from './payments.js';
 
-/** @typedef {import('../../types').App} App */
-/** @typedef {import('../../types').OwnPaymentMethod} Method */
+/** @typedef {import('../../../browser/types').App} App */
+/** @typedef {import('../../../browser/types').OwnPaymentMethod} Method */
 
 const PATH = '/payment-methods';
 

@@ -2,11 +2,11 @@
 
 import { get, send, useList } from '../../lib/api.js';
 import { isLocal, showsChina } from '../../lib/foreign.js';
-import { t } from '../../lib/i18n.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { PROVIDERS } from '../../lib/payments.js';
 import { isInUse } from '../../lib/places.js';
 import { may } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
+import { html } from '../../../browser/lib/ui.js';
 import { paymentMethods, useSetting } from '../../components/choices.js';
 import { useWrite } from '../../components/edit.js';
 import { Choices } from '../../components/inputs.js';
@@ -37,7 +37,7 @@ export default function PaymentSettings() {
             ? PROVIDERS.filter(provider => isLocal(provider, data.data)).map(provider => html`
                 <${ProviderCard} key=${provider} service=${{ provider, ...family, ...paymentMethods()[provider] }} all=${data.data}>
                   ${data.data.map(
-                    (/** @type {import('../../types').ProviderAccount} */ one) =>
+                    (/** @type {import('../../../browser/types').ProviderAccount} */ one) =>
                       one.provider === provider &&
                       one.status === 'ACTIVE' &&
                       ['wechat', 'alipay'].includes(provider) && html`

@@ -1,8 +1,8 @@
 // The field for the postcodes of a shipping zone or a tax territory.
 
-import { t } from '../../lib/i18n.js';
-import { html } from '../../lib/ui.js';
-import { Parsed } from '../../components/fields.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Parsed } from '../../../browser/components/fields.js';
 
 /** Spaces belong to postcodes. Phones replace three dots by one character. @param {string} text */
 const read = text =>

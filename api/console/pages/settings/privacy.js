@@ -1,7 +1,7 @@
 // How long guests, invoices and carts keep personal data.
 
-import { t } from '../../lib/i18n.js';
-import { html } from '../../lib/ui.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html } from '../../../browser/lib/ui.js';
 import { Banner } from '../../components/state.js';
 import { editorPage, FieldCard } from './frame.js';
 

@@ -1,12 +1,12 @@
 // The dialog for the keys of an account at a provider. Secrets are only ever sent: the API never returns them.
 
 import { send, useResource } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
-import { html, useRef } from '../../lib/ui.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html, useRef } from '../../../browser/lib/ui.js';
 import { FormDialog } from '../../components/dialog-form.js';
-import { Check, Select, Text } from '../../components/fields.js';
+import { Check, Select, Text } from '../../../browser/components/fields.js';
 
-/** @typedef {import('../../types').ProviderAccount} Account */
+/** @typedef {import('../../../browser/types').ProviderAccount} Account */
 /** @typedef {Record<'provider' | 'path' | 'name' | 'help' | 'urlHelp' | 'statusHelp', string>} Service */
 /**
  * @typedef {{ name: string, label: string, help?: string, pem?: boolean, secret?: boolean, removable?: boolean, flag?: boolean, lines?: number,

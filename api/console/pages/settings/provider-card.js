@@ -1,12 +1,12 @@
 // The accounts at one payment provider or tracking service.
 
 import { send } from '../../lib/api.js';
-import { time } from '../../lib/format.js';
-import { lang, t } from '../../lib/i18n.js';
+import { time } from '../../../browser/lib/format.js';
+import { lang, t } from '../../../browser/lib/i18n.js';
 import { isInUse } from '../../lib/places.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
-import { Badge, Tool } from '../../components/basic.js';
+import { html, useState } from '../../../browser/lib/ui.js';
+import { Badge, Tool } from '../../../browser/components/basic.js';
 import { useWrite } from '../../components/edit.js';
 import { AddButton } from '../../components/inputs.js';
 import { Card, Pairs } from '../../components/page.js';
@@ -14,7 +14,7 @@ import { copyable } from '../../components/payments.js';
 import { Banner } from '../../components/state.js';
 import { EditAccount } from './provider-account.js';
 
-/** @typedef {import('../../types').ProviderAccount} Account */
+/** @typedef {import('../../../browser/types').ProviderAccount} Account */
 
 /** @param {string[]} codes */
 function unprovenText(codes) {

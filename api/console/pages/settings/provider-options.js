@@ -1,16 +1,16 @@
 // The products that a merchant has enabled at WeChat Pay or Alipay, and Alipay's monthly payments.
 
 import { send } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { FormDialog } from '../../components/dialog-form.js';
-import { Check, Select } from '../../components/fields.js';
+import { Check, Select } from '../../../browser/components/fields.js';
 import { Choices, Group, Minor } from '../../components/inputs.js';
 import { Pairs } from '../../components/page.js';
 import { WechatFields, wechatDraft, wechatOptions } from './wechat-options.js';
 
-/** @typedef {import('../../types').ProviderAccount} Account */
+/** @typedef {import('../../../browser/types').ProviderAccount} Account */
 
 const MONTHS = [3, 6, 12];
 

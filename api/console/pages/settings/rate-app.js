@@ -1,9 +1,9 @@
 // Lets an app give the fee of a shipping method, or the tax rates. A shop without such an app sees nothing.
 
 import { useList } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
-import { html } from '../../lib/ui.js';
-import { Select, Text } from '../../components/fields.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Select, Text } from '../../../browser/components/fields.js';
 import { Optional, Percent } from '../../components/inputs.js';
 
 /** @typedef {import('../../components/form.js').Binder} Binder */

@@ -1,7 +1,7 @@
 // The files by which services such as WeChat verify that the merchant owns the shop's domain.
 
-import { t } from '../../lib/i18n.js';
-import { html } from '../../lib/ui.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html } from '../../../browser/lib/ui.js';
 import { Rows } from '../../components/inputs.js';
 import { editorPage, FieldCard } from './frame.js';
 

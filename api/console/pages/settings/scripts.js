@@ -1,20 +1,20 @@
 // Analytics and other scripts of the storefront.
 
 import { send, useResource } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
-import { Tool } from '../../components/basic.js';
+import { html, useState } from '../../../browser/lib/ui.js';
+import { Tool } from '../../../browser/components/basic.js';
 import { FormDialog } from '../../components/dialog-form.js';
-import { Check, Select, Text } from '../../components/fields.js';
+import { Check, Select, Text } from '../../../browser/components/fields.js';
 import { AddButton, Rows } from '../../components/inputs.js';
 import { UnloadedCard } from '../../components/page.js';
 import { RemoveRule } from '../../components/rule.js';
 import { Banner } from '../../components/state.js';
 import { FieldCard, SettingsPage } from './frame.js';
 
-/** @typedef {import('../../types').ShopScript} Script */
+/** @typedef {import('../../../browser/types').ShopScript} Script */
 
 const PATH = '/scripts';
 

@@ -1,7 +1,7 @@
 // Every page with settings, and the words by which the indexes and the command palette find it.
 
 import { showsChina } from '../../lib/foreign.js';
-import { comma, t } from '../../lib/i18n.js';
+import { comma, t } from '../../../browser/lib/i18n.js';
 import { isInUse, placeOf, places } from '../../lib/places.js';
 import { may } from '../../lib/session.js';
 

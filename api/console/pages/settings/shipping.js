@@ -1,17 +1,17 @@
 // Shipping methods, which buyers choose, and the templates from which their fees are calculated.
 
 import { get, send, useList } from '../../lib/api.js';
-import { currencies, home, money, number } from '../../lib/format.js';
-import { deliveryTime, OWN_DELIVERY } from '../../lib/fulfilment.js';
-import { comma, t } from '../../lib/i18n.js';
-import { EU, placeName } from '../../lib/regions.js';
+import { currencies, home, money, number } from '../../../browser/lib/format.js';
+import { deliveryTime, OWN_DELIVERY } from '../../../browser/lib/fulfilment.js';
+import { comma, t } from '../../../browser/lib/i18n.js';
+import { EU, placeName } from '../../../browser/lib/regions.js';
 import { may } from '../../lib/session.js';
-import { html, useRef, useState } from '../../lib/ui.js';
+import { html, useRef, useState } from '../../../browser/lib/ui.js';
 import { PlaceFields } from '../../components/address.js';
-import { Icon, Tool } from '../../components/basic.js';
+import { Icon, Tool } from '../../../browser/components/basic.js';
 import { useSetting, useTaxClasses } from '../../components/choices.js';
 import { FormDialog } from '../../components/dialog-form.js';
-import { Check, Select, Text } from '../../components/fields.js';
+import { Check, Select, Text } from '../../../browser/components/fields.js';
 import { useDraft } from '../../components/form.js';
 import { AddButton, Chips, Count, Group, Minor, Rows } from '../../components/inputs.js';
 import { Menu } from '../../components/overlay.js';
@@ -24,8 +24,8 @@ import { SettingsPage } from './frame.js';
 import { Postcodes } from './postcodes.js';
 import { ShippingApp } from './rate-app.js';
 
-/** @typedef {import('../../types').ShippingTemplate} Template */
-/** @typedef {import('../../types').ShippingMethod} Method */
+/** @typedef {import('../../../browser/types').ShippingTemplate} Template */
+/** @typedef {import('../../../browser/types').ShippingMethod} Method */
 /** @typedef {import('../../components/form.js').Binder} Binder */
 
 export default function Shipping() {

@@ -2,12 +2,12 @@
 
 import { useResource } from '../../lib/api.js';
 import { showsChina } from '../../lib/foreign.js';
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
-import { Badge } from '../../components/basic.js';
-import { Text } from '../../components/fields.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Badge } from '../../../browser/components/basic.js';
+import { Text } from '../../../browser/components/fields.js';
 import { Rows } from '../../components/inputs.js';
 import { Banner } from '../../components/state.js';
 import { CountriesField } from './buyer-limits.js';
@@ -15,7 +15,7 @@ import { editorPage, FieldCard } from './frame.js';
 import { IdentityProviders } from './identity-providers.js';
 import { alipayKeys, KeyField, shownKeys } from './provider-account.js';
 
-/** @typedef {import('../../types').SignInMethods} Ways */
+/** @typedef {import('../../../browser/types').SignInMethods} Ways */
 /** `saved` is what the merchant has set, and `working` the part of it that works now. @typedef {import('./frame.js').Editor & { saved: Ways, working: Ways }} Props */
 
 const PATH = '/config/sign-in';
@@ -61,7 +61,7 @@ const Missing = ({ text, path, page }) => html`
 
 /** @param {Props} props */
 function Sms({ values, field, input, saved, working }) {
-  /** @type {import('../../types').NotificationChannel[] | undefined} */
+  /** @type {import('../../../browser/types').NotificationChannel[] | undefined} */
   const channels = useResource(may('notifications:read') && '/notification-channels').data?.data;
   const channel = channels?.find(one => one.medium === 'SMS' && one.status === 'ACTIVE' && !one.paused);
   const isOn = saved.sms_countries.length > 0;

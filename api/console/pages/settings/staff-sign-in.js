@@ -1,9 +1,9 @@
 // Whether staff need a second factor, and the identity providers at which they sign in.
 
 import { useList } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { may, session } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
+import { html } from '../../../browser/lib/ui.js';
 import { Card, UnloadedCard } from '../../components/page.js';
 import { Banner } from '../../components/state.js';
 import { SettingsPage, useSettings } from './frame.js';
@@ -11,7 +11,7 @@ import { IdentityProviders } from './identity-providers.js';
 
 export default function StaffSignIn() {
   const { data, error, editor } = useSettings('/config/staff');
-  /** @type {import('../../types').Staff[]} */
+  /** @type {import('../../../browser/types').Staff[]} */
   const staff = useList('/staff').data?.data ?? [];
   const lacking = staff.filter(one => one.status === 'ACTIVE' && !one.has_second_factor);
   const lacksOwn = lacking.some(one => one.id === session.value?.staff.id);

@@ -1,11 +1,11 @@
 // Where the shop owes tax. Each country sees only the settings that exist there.
 
 import { useResource } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
-import { countries, EU, placeName, regionsOf } from '../../lib/regions.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { countries, EU, placeName, regionsOf } from '../../../browser/lib/regions.js';
 import { taxPlaceName } from '../../lib/tax-reasons.js';
-import { html, useState } from '../../lib/ui.js';
-import { Check, Text } from '../../components/fields.js';
+import { html, useState } from '../../../browser/lib/ui.js';
+import { Check, Text } from '../../../browser/components/fields.js';
 import { Chips, Code, Group, Minor, Moment, Optional, Rows } from '../../components/inputs.js';
 import { ScheduleFields, scheduleText } from '../../components/rule.js';
 import { FieldCard } from './frame.js';
@@ -97,7 +97,7 @@ function Registration({ field, at, country }) {
   const own = place.value?.slice(0, 2);
   /** @type {Binder} */
   const inner = (name, label) => field(`${at}/${name}`, label);
-  /** @type {import('../../types').ProposedRegion[]} */
+  /** @type {import('../../../browser/types').ProposedRegion[]} */
   const proposed = useResource(FEDERAL.includes(own) && '/setup/proposal', { country: own }).data?.tax_regions ?? [];
 
   /** @param {string | null} region */

@@ -1,20 +1,20 @@
 // Tables of US sales tax by ZIP code. A file is previewed before it replaces the rates of its states.
 
 import { send, sendFile, useResource } from '../../lib/api.js';
-import { time } from '../../lib/format.js';
-import { comma, t } from '../../lib/i18n.js';
-import { placeName } from '../../lib/regions.js';
+import { time } from '../../../browser/lib/format.js';
+import { comma, t } from '../../../browser/lib/i18n.js';
+import { placeName } from '../../../browser/lib/regions.js';
 import { taxRateText } from '../../lib/tax-reasons.js';
-import { html, useState } from '../../lib/ui.js';
-import { Tool } from '../../components/basic.js';
+import { html, useState } from '../../../browser/lib/ui.js';
+import { Tool } from '../../../browser/components/basic.js';
 import { FormDialog } from '../../components/dialog-form.js';
 import { DropFile } from '../../components/drop-file.js';
-import { Check, Text } from '../../components/fields.js';
+import { Check, Text } from '../../../browser/components/fields.js';
 import { Pairs } from '../../components/page.js';
 import { Banner, Fault } from '../../components/state.js';
 import { FieldCard } from './frame.js';
 
-/** @typedef {import('../../types').StateRates} StateRates */
+/** @typedef {import('../../../browser/types').StateRates} StateRates */
 
 const PATH = '/postcode-rates';
 
@@ -50,7 +50,7 @@ export function TaxTables({ places }) {
   const states = data?.data ?? [];
   const isUsed = (/** @type {StateRates} */ { region }) => places.includes(region) || places.includes('US');
   const unused = states.filter(state => !isUsed(state));
-  /** @type {import('../../types').ProposedRegion[]} */
+  /** @type {import('../../../browser/types').ProposedRegion[]} */
   const proposed = useResource('/setup/proposal', { country: 'US' }).data?.tax_regions ?? [];
   const needed = proposed.filter(one => one.has_local_taxes && places.includes(one.region)).map(one => one.region);
   const missing = needed.filter(place => data && !states.some(({ region }) => region === place));
@@ -149,7 +149,7 @@ function Lookup() {
   `;
 }
 
-/** @param {{ file: File, result: import('../../types').PostcodeRateImport, onClose: () => void }} props */
+/** @param {{ file: File, result: import('../../../browser/types').PostcodeRateImport, onClose: () => void }} props */
 const Preview = ({ file, result: { states, dropped, remarks }, onClose }) => html`
   <${FormDialog}
     title=${t('Rates by ZIP code')}

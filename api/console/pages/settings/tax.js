@@ -1,12 +1,12 @@
-import { t } from '../../lib/i18n.js';
-import { countries } from '../../lib/regions.js';
-import { href } from '../../lib/router.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { countries } from '../../../browser/lib/regions.js';
+import { href } from '../../../browser/lib/router.js';
 import { taxPlaceName, taxRateText } from '../../lib/tax-reasons.js';
-import { html, useState } from '../../lib/ui.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { PlaceFields } from '../../components/address.js';
-import { Tool } from '../../components/basic.js';
+import { Tool } from '../../../browser/components/basic.js';
 import { taxClassName } from '../../components/choices.js';
-import { Check, Text } from '../../components/fields.js';
+import { Check, Text } from '../../../browser/components/fields.js';
 import { AddButton, Optional, Percent, Rows } from '../../components/inputs.js';
 import { Card } from '../../components/page.js';
 import { ScheduleFields, scheduleText } from '../../components/rule.js';
@@ -111,7 +111,7 @@ function Form({ field, input, problem }) {
 /** @param {{ field: Binder, at: string, own: string[] }} props `own` are the places whose rates are shown at first. */
 function Rates({ field, at, own }) {
   const { value, onInput, ...group } = field(at, t('Tax rate'));
-  /** @type {import('../../types').TaxSettings['classes'][number]['rates'] & {}} */
+  /** @type {import('../../../browser/types').TaxSettings['classes'][number]['rates'] & {}} */
   const rates = value;
   const placeOf = (/** @type {number} */ n) => rates[n].region ?? rates[n].country ?? '';
   const all = [...rates.keys()];

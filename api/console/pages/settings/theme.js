@@ -1,16 +1,16 @@
 // One theme: the settings and sections that its theme.json declares, and its files.
 
 import { get, send, useResource } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { may } from '../../lib/session.js';
-import { html, useEffect, useMemo, useState } from '../../lib/ui.js';
-import { Badge } from '../../components/basic.js';
+import { html, useEffect, useMemo, useState } from '../../../browser/lib/ui.js';
+import { Badge } from '../../../browser/components/basic.js';
 import { FormDialog } from '../../components/dialog-form.js';
 import { DropFile } from '../../components/drop-file.js';
 import { useEditor } from '../../components/edit.js';
-import { Select, Text } from '../../components/fields.js';
+import { Select, Text } from '../../../browser/components/fields.js';
 import { AddButton, Rows } from '../../components/inputs.js';
-import { OwnFieldInput } from '../../components/own-field.js';
+import { OwnFieldInput } from '../../../browser/components/own-field.js';
 import { Page, UnloadedPage } from '../../components/page.js';
 import { PictureField } from '../../components/picture-field.js';
 import { Banner } from '../../components/state.js';

@@ -1,20 +1,20 @@
 // The themes of the storefront, and the steps from a draft to the published one.
 
 import { send, useList, useResource } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
-import { go, href } from '../../lib/router.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { go, href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
-import { Badge, Time } from '../../components/basic.js';
+import { html, useState } from '../../../browser/lib/ui.js';
+import { Badge, Time } from '../../../browser/components/basic.js';
 import { FormDialog } from '../../components/dialog-form.js';
 import { useWrite } from '../../components/edit.js';
-import { Text } from '../../components/fields.js';
+import { Text } from '../../../browser/components/fields.js';
 import { AddButton } from '../../components/inputs.js';
 import { UnloadedCard } from '../../components/page.js';
 import { Banner, Reason } from '../../components/state.js';
 import { FieldCard, SettingsPage } from './frame.js';
 
-/** @typedef {import('../../types').Theme} Theme */
+/** @typedef {import('../../../browser/types').Theme} Theme */
 
 export default function Themes() {
   const { data, error } = useList('/themes');

@@ -1,7 +1,7 @@
 // How discounts combine.
 
-import { t } from '../../lib/i18n.js';
-import { html } from '../../lib/ui.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html } from '../../../browser/lib/ui.js';
 import { editorPage, FieldCard } from './frame.js';
 
 /** @param {import('./frame.js').Editor} editor */

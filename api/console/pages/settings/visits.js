@@ -1,8 +1,8 @@
 // Whether the storefront's visits are counted.
 
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
-import { html } from '../../lib/ui.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
+import { html } from '../../../browser/lib/ui.js';
 import { Banner } from '../../components/state.js';
 import { editorPage, FieldCard } from './frame.js';
 

@@ -1,12 +1,12 @@
 // The options that only an account at WeChat Pay has: its apps, reports of shipments, and the scene of payouts.
 
-import { t } from '../../lib/i18n.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { isInUse } from '../../lib/places.js';
-import { html } from '../../lib/ui.js';
-import { Text } from '../../components/fields.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Text } from '../../../browser/components/fields.js';
 import { Choices, Group, Minor } from '../../components/inputs.js';
 
-/** @typedef {import('../../types').AccountOptions} Options */
+/** @typedef {import('../../../browser/types').AccountOptions} Options */
 
 /** The API's default, for commissions. */
 const DEFAULT_SCENE = {

@@ -2,12 +2,12 @@
 // rejected stay in the dialog, with their reasons.
 
 import { Problem, refresh, send } from '../../lib/api.js';
-import { contentsOf, OWN_DELIVERY } from '../../lib/fulfilment.js';
-import { colon, t } from '../../lib/i18n.js';
-import { html, useState } from '../../lib/ui.js';
-import { OrderNo } from '../../components/basic.js';
-import { Dialog } from '../../components/dialog.js';
-import { Check } from '../../components/fields.js';
+import { contentsOf, OWN_DELIVERY } from '../../../browser/lib/fulfilment.js';
+import { colon, t } from '../../../browser/lib/i18n.js';
+import { html, useState } from '../../../browser/lib/ui.js';
+import { OrderNo } from '../../../browser/components/basic.js';
+import { Dialog } from '../../../browser/components/dialog.js';
+import { Check } from '../../../browser/components/fields.js';
 import { locationName, useLocations } from '../../components/locations.js';
 import { ActionDialog } from '../../components/overlay.js';
 import {

@@ -1,7 +1,7 @@
 // The frame of the lists of shipments.
 
-import { t } from '../../lib/i18n.js';
-import { html } from '../../lib/ui.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html } from '../../../browser/lib/ui.js';
 import { Page, Tabs } from '../../components/page.js';
 
 const tabs = () => [

@@ -1,18 +1,18 @@
 // All parcels, the newest first.
 
-import { carrierOf, trackingStatuses, unitsOf } from '../../lib/fulfilment.js';
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
+import { carrierOf, trackingStatuses, unitsOf } from '../../../browser/lib/fulfilment.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
-import { statusBadge, Time } from '../../components/basic.js';
+import { html } from '../../../browser/lib/ui.js';
+import { statusBadge, Time } from '../../../browser/components/basic.js';
 import { orderLink } from '../../components/payments.js';
 import { PrintButtons } from '../../components/shipping.js';
 import { Empty } from '../../components/state.js';
 import { DataTable } from '../../components/table.js';
 import { ShipmentsPage } from './frame.js';
 
-/** @typedef {import('../../lib/fulfilment.js').Shipment} Shipment */
+/** @typedef {import('../../../browser/lib/fulfilment.js').Shipment} Shipment */
 
 export default function Parcels() {
   const options = Object.entries(trackingStatuses()).map(([status, [label]]) => [status, label]);

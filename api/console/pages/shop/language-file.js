@@ -1,6 +1,6 @@
 // The file in which a merchant translates a language.
 
-import { allLanguages, t, writingOf } from '../../lib/i18n.js';
+import { allLanguages, t, writingOf } from '../../../browser/lib/i18n.js';
 import { canonicalTag, factsOf } from '../../lib/language-facts.js';
 
 /** Maximum size of a file, in MiB. */

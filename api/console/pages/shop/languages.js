@@ -1,16 +1,16 @@
 // The shop's languages: how complete each is, which ones buyers get, and the upload of another.
 
 import { get, send, useResource } from '../../lib/api.js';
-import { download } from '../../lib/browser.js';
+import { download } from '../../../browser/lib/browser.js';
 import { fieldFault } from '../../lib/faults.js';
-import { colon, reloadWords, setLanguages, shopLanguages, t } from '../../lib/i18n.js';
+import { colon, reloadWords, setLanguages, shopLanguages, t } from '../../../browser/lib/i18n.js';
 import { canonicalTag } from '../../lib/language-facts.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
-import { Badge } from '../../components/basic.js';
+import { html, useState } from '../../../browser/lib/ui.js';
+import { Badge } from '../../../browser/components/basic.js';
 import { DropFile } from '../../components/drop-file.js';
 import { useWrite } from '../../components/edit.js';
-import { Text } from '../../components/fields.js';
+import { Text } from '../../../browser/components/fields.js';
 import { Confirm } from '../../components/overlay.js';
 import { Card, UnloadedCard } from '../../components/page.js';
 import { Banner, Reason } from '../../components/state.js';
@@ -97,7 +97,7 @@ function Upload() {
     setIgnored(saved.ignored);
   };
 
-  /** @type {import('../../types').FieldError[]} */
+  /** @type {import('../../../browser/types').FieldError[]} */
   const errors = problem?.body?.errors ?? [];
   const lines = errors.slice(0, LINES_MAX).map(one => placeOf(one.pointer) + colon() + fieldFault(one));
   return html`

@@ -1,20 +1,20 @@
 // All legal texts on one screen, published with one button, and how buyers accept them.
 
 import { get, getPages, Problem, refresh, send, useResource } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
+import { html } from '../../../browser/lib/ui.js';
 import { useSetting } from '../../components/choices.js';
 import { useEditor } from '../../components/edit.js';
-import { Check, Select, Text } from '../../components/fields.js';
+import { Check, Select, Text } from '../../../browser/components/fields.js';
 import { differingLines, MarkdownField } from '../../components/markdown.js';
 import { Card, Page, UnloadedCard } from '../../components/page.js';
 import { useShopLanguages } from '../../components/translations.js';
 import { pageBadge, roleNames, useExpected } from './page-words.js';
 
-/** @typedef {import('../../types').Page} LegalPage */
-/** @typedef {import('../../types').PageOutline} Outline */
+/** @typedef {import('../../../browser/types').Page} LegalPage */
+/** @typedef {import('../../../browser/types').PageOutline} Outline */
 
 /** @param {string} role */
 const plainField = role => `${role}_is_plain`;

@@ -1,11 +1,11 @@
 // The look of the shop: logo, colours, home page and footer.
 
 import { showsChina } from '../../lib/foreign.js';
-import { t } from '../../lib/i18n.js';
-import { logoPicture } from '../../lib/photos.js';
-import { route } from '../../lib/router.js';
-import { html, useEffect, useState } from '../../lib/ui.js';
-import { Check, Parsed, Select, Text } from '../../components/fields.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { logoPicture } from '../../../browser/lib/photos.js';
+import { route } from '../../../browser/lib/router.js';
+import { html, useEffect, useState } from '../../../browser/lib/ui.js';
+import { Check, Parsed, Select, Text } from '../../../browser/components/fields.js';
 import { MarkdownField } from '../../components/markdown.js';
 import { Card } from '../../components/page.js';
 import { PictureField } from '../../components/picture-field.js';

@@ -2,9 +2,9 @@
 
 import { useList } from '../../lib/api.js';
 import { MENU_ENTRIES_MAX } from '../../lib/declarations.js';
-import { comma, t } from '../../lib/i18n.js';
-import { html, useEffect, useState } from '../../lib/ui.js';
-import { Text } from '../../components/fields.js';
+import { comma, t } from '../../../browser/lib/i18n.js';
+import { html, useEffect, useState } from '../../../browser/lib/ui.js';
+import { Text } from '../../../browser/components/fields.js';
 import { Group } from '../../components/inputs.js';
 import { Card } from '../../components/page.js';
 import { useLook } from './look/editor.js';

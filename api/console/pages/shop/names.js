@@ -1,11 +1,11 @@
 // The names of shipping methods, promotions, levels and tiers in one language.
 
 import { useList, useResource } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
-import { route, setQuery } from '../../lib/router.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { route, setQuery } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
-import { Select, Text } from '../../components/fields.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Select, Text } from '../../../browser/components/fields.js';
 import { Card, UnloadedCard } from '../../components/page.js';
 import { languageOptions, useShopLanguages } from '../../components/translations.js';
 import { WordsPage, nameOf, useTextsEditor } from './words-frame.js';

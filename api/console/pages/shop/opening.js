@@ -1,13 +1,13 @@
 // Who can see the shop, and what the others read.
 
-import { t } from '../../lib/i18n.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { useShopLink } from '../../lib/opening.js';
-import { href } from '../../lib/router.js';
+import { href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
-import { Badge, Copy, Icon } from '../../components/basic.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Badge, Copy, Icon } from '../../../browser/components/basic.js';
 import { useSetting } from '../../components/choices.js';
-import { Check } from '../../components/fields.js';
+import { Check } from '../../../browser/components/fields.js';
 import { Group } from '../../components/inputs.js';
 import { Card, Page, UnloadedCard } from '../../components/page.js';
 import { Banner } from '../../components/state.js';
@@ -25,7 +25,7 @@ const modes = () => [
 export default function Opening() {
   const { data, error, editor } = useSettings(PATH);
   const isOpen = data?.mode === 'OPEN';
-  /** @type {import('../../types').SetupStep[]} */
+  /** @type {import('../../../browser/types').SetupStep[]} */
   const steps = useSetting('/setup/checklist')?.steps ?? [];
   const n = steps.filter(one => one.is_required && !one.is_done && one.code !== 'OPEN').length;
   const toList = may('settings:write') && html`<a href=${href('/', { checklist: 1 })}>${t('Show the checklist')}</a>`;

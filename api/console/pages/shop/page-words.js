@@ -1,7 +1,7 @@
 // The names of the roles and states of the storefront's pages.
 
-import { t } from '../../lib/i18n.js';
-import { statusBadge } from '../../components/basic.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { statusBadge } from '../../../browser/components/basic.js';
 import { useSetting } from '../../components/choices.js';
 
 /** @returns {Record<string, string>} */

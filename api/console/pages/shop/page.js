@@ -1,13 +1,13 @@
 // One page of the storefront, in all its languages.
 
 import { Problem, send, useList, useResource } from '../../lib/api.js';
-import { shopLanguages, t } from '../../lib/i18n.js';
-import { beforeLeaving, go, route } from '../../lib/router.js';
+import { shopLanguages, t } from '../../../browser/lib/i18n.js';
+import { beforeLeaving, go, route } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html, useLayoutEffect, useRef, useState } from '../../lib/ui.js';
-import { Icon, Tool } from '../../components/basic.js';
+import { html, useLayoutEffect, useRef, useState } from '../../../browser/lib/ui.js';
+import { Icon, Tool } from '../../../browser/components/basic.js';
 import { useEditor, useWrite } from '../../components/edit.js';
-import { Check, Segments, Select, Text } from '../../components/fields.js';
+import { Check, Segments, Select, Text } from '../../../browser/components/fields.js';
 import { Optional } from '../../components/inputs.js';
 import { differingLines, MarkdownField } from '../../components/markdown.js';
 import { Confirm } from '../../components/overlay.js';
@@ -216,7 +216,7 @@ function Editor({ page, outline, isGone, onDeleted, languages: { own, further } 
   `;
 }
 
-/** @param {{ page: import('../../types').Page, onDeleted: () => void, onClose: () => void }} props */
+/** @param {{ page: import('../../../browser/types').Page, onDeleted: () => void, onClose: () => void }} props */
 function Delete({ page, onDeleted, onClose }) {
   const { busy, problem, run } = useWrite(onClose);
   const links = useResource('/config/look/links').data?.data.filter((/** @type {any} */ link) => link.id === page.id) ?? [];

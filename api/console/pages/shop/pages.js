@@ -1,18 +1,18 @@
 // The pages that the merchant writes, below the legal ones that are not published yet.
 
 import { useList } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
-import { Icon, Time } from '../../components/basic.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Icon, Time } from '../../../browser/components/basic.js';
 import { Card, Page } from '../../components/page.js';
 import { Empty } from '../../components/state.js';
 import { DataTable } from '../../components/table.js';
 import { useShopLanguages } from '../../components/translations.js';
 import { pageBadge, roleNames, useExpected } from './page-words.js';
 
-/** @typedef {import('../../types').Page} Row */
+/** @typedef {import('../../../browser/types').Page} Row */
 
 export default function Pages() {
   const create = may('catalog:write') && html`

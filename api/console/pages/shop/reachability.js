@@ -1,9 +1,9 @@
 // Whether buyers can connect to the shop.
 
 import { useRefreshEvery, useResource } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { may } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
+import { html } from '../../../browser/lib/ui.js';
 import { Banner } from '../../components/state.js';
 
 const COMMAND = 'sudo agora service install --domain shop.example';
@@ -12,7 +12,7 @@ const TONES = { LOCAL: undefined, REACHABLE: 'good', UNCONFIRMED: undefined, UNR
 const POLL_MS = 15_000;
 
 export default function Reachability() {
-  /** @type {import('../../types').Reachability | undefined} */
+  /** @type {import('../../../browser/types').Reachability | undefined} */
   const found = useResource(may('cluster:read') && '/cluster/reachability').data;
   useRefreshEvery(!!found?.problems.length && POLL_MS);
   if (!found) return null;

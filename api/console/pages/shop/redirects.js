@@ -2,15 +2,15 @@
 
 import { send, sendFile } from '../../lib/api.js';
 import { fieldFault } from '../../lib/faults.js';
-import { colon, t } from '../../lib/i18n.js';
+import { colon, t } from '../../../browser/lib/i18n.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
-import { Tool } from '../../components/basic.js';
+import { html, useState } from '../../../browser/lib/ui.js';
+import { Tool } from '../../../browser/components/basic.js';
 import { FormDialog } from '../../components/dialog-form.js';
 import { DropFile } from '../../components/drop-file.js';
 import { useWrite } from '../../components/edit.js';
 import { Export } from '../../components/export.js';
-import { Select, Text } from '../../components/fields.js';
+import { Select, Text } from '../../../browser/components/fields.js';
 import { AddButton } from '../../components/inputs.js';
 import { Card, Page } from '../../components/page.js';
 import { Banner, Empty, Reason } from '../../components/state.js';

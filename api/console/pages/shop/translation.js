@@ -1,12 +1,12 @@
 // The translation of a product or a category into one language, beside its original.
 
 import { send, useResource } from '../../lib/api.js';
-import { colon, shopLanguages, t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
+import { colon, shopLanguages, t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
+import { html } from '../../../browser/lib/ui.js';
 import { useEditor } from '../../components/edit.js';
-import { Text } from '../../components/fields.js';
+import { Text } from '../../../browser/components/fields.js';
 import { asMarkdown, Formatted, MarkdownField } from '../../components/markdown.js';
 import { Card, Page, UnloadedPage } from '../../components/page.js';
 import { Banner, Reason } from '../../components/state.js';
@@ -55,7 +55,7 @@ export default function Translation({ id, language }) {
 
 /** @param {{ path: string, language: string, stored: any }} props */
 function Editor({ path, language, stored }) {
-  /** @type {import('../../types').OriginalTexts} */
+  /** @type {import('../../../browser/types').OriginalTexts} */
   const original = stored.original;
   const words = original.options.flatMap(({ name, values }) => [null, ...values].map(value => ({ option: name, value })));
   const further = furtherTexts().filter(([name]) => original[name] || stored[name]);

@@ -1,17 +1,17 @@
 // The products and categories whose translation is missing or outdated.
 
-import { t } from '../../lib/i18n.js';
-import { href, route, setQuery } from '../../lib/router.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href, route, setQuery } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
-import { Segments, Select } from '../../components/fields.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Segments, Select } from '../../../browser/components/fields.js';
 import { UnloadedCard, Card } from '../../components/page.js';
 import { Empty } from '../../components/state.js';
 import { DataTable } from '../../components/table.js';
 import { languageOptions, translationBadge, useShopLanguages } from '../../components/translations.js';
 import { WordsPage } from './words-frame.js';
 
-/** @typedef {import('../../types').TranslationState} Row */
+/** @typedef {import('../../../browser/types').TranslationState} Row */
 
 export default function Translations() {
   const { shop, error, further } = useShopLanguages();

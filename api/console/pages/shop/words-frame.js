@@ -1,8 +1,8 @@
 // The frame of the storefront's words, translations and languages, and the editor that they share.
 
 import { send } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
-import { html } from '../../lib/ui.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html } from '../../../browser/lib/ui.js';
 import { useEditor } from '../../components/edit.js';
 import { Page, Tabs } from '../../components/page.js';
 

@@ -1,11 +1,11 @@
 // The storefront's own texts in one language, and the merchant's replacements for them.
 
 import { useResource } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
-import { route, setQuery } from '../../lib/router.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { route, setQuery } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
-import { Check, Select, Text } from '../../components/fields.js';
+import { html, useState } from '../../../browser/lib/ui.js';
+import { Check, Select, Text } from '../../../browser/components/fields.js';
 import { Card, UnloadedCard } from '../../components/page.js';
 import { Empty } from '../../components/state.js';
 import { languageOptions, useShopLanguages } from '../../components/translations.js';
@@ -14,7 +14,7 @@ import { WordsPage, nameOf, useTextsEditor } from './words-frame.js';
 /** Rows that are shown at first, and added by each click. */
 const ROWS = 40;
 
-/** @typedef {import('../../types').StorefrontText} ShopText */
+/** @typedef {import('../../../browser/types').StorefrontText} ShopText */
 
 export default function Words() {
   const { shop, error, own, further } = useShopLanguages();

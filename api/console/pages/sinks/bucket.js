@@ -1,8 +1,8 @@
 // The fields of a bucket, and the field of a secret that the shop stores but never shows.
 
-import { t } from '../../lib/i18n.js';
-import { html } from '../../lib/ui.js';
-import { Select, Text } from '../../components/fields.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Select, Text } from '../../../browser/components/fields.js';
 
 export const NEW_BUCKET = { endpoint: '', region: 'us-east-1', bucket: '', prefix: '', addressing: 'AUTO', key_id: '' };
 

@@ -1,8 +1,8 @@
 // The dialog that tests a connection as soon as it opens.
 
 import { send } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
-import { html, useEffect, useState } from '../../lib/ui.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html, useEffect, useState } from '../../../browser/lib/ui.js';
 import { useWrite } from '../../components/edit.js';
 import { ActionDialog } from '../../components/overlay.js';
 import { Banner } from '../../components/state.js';
@@ -10,7 +10,7 @@ import { failureText } from './status.js';
 
 /** @param {{ path: string, onClose: () => void }} props */
 export function CheckDialog({ path, onClose }) {
-  const [result, setResult] = useState(/** @type {import('../../types').SinkCheck | null} */ (null));
+  const [result, setResult] = useState(/** @type {import('../../../browser/types').SinkCheck | null} */ (null));
   const { busy, problem, run } = useWrite(() => {});
   const check = () => {
     setResult(null);

@@ -1,17 +1,17 @@
 // The dialog that creates or changes a sink.
 
 import { send } from '../../lib/api.js';
-import { split } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { html, useState } from '../../lib/ui.js';
+import { split } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { FormDialog } from '../../components/dialog-form.js';
-import { Check, Parsed, Segments, Select, Text } from '../../components/fields.js';
+import { Check, Parsed, Segments, Select, Text } from '../../../browser/components/fields.js';
 import { Count, Group } from '../../components/inputs.js';
 import { TypePicker, writerOver } from '../webhooks/form.js';
 import { BucketFields, NEW_BUCKET, SecretField, VERBATIM } from './bucket.js';
 import { serviceOf, services } from './status.js';
 
-/** @typedef {import('../../types').Sink} Sink */
+/** @typedef {import('../../../browser/types').Sink} Sink */
 /** @typedef {import('../../components/form.js').Binder} Binder */
 
 export const writeSink = writerOver('/sinks', ['name', 'types', 'nats', 'kafka', 's3', 'batch_seconds']);

@@ -1,13 +1,13 @@
 // The target and the state of a sink, in words.
 
-import { ago, now } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { html } from '../../lib/ui.js';
-import { statusBadge, Time } from '../../components/basic.js';
+import { ago, now } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html } from '../../../browser/lib/ui.js';
+import { statusBadge, Time } from '../../../browser/components/basic.js';
 import { faultOf } from '../webhooks/status.js';
 import { bucketAddress } from './bucket.js';
 
-/** @typedef {import('../../types').Sink} Sink */
+/** @typedef {import('../../../browser/types').Sink} Sink */
 
 /** The services, by the field that describes them. @returns {Record<string, string>} */
 export const services = () => ({ nats: 'NATS JetStream', kafka: 'Kafka', s3: t('Object store') });

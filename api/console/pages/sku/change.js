@@ -2,11 +2,11 @@
 // changes by two people both count. Only a count sends a total, with the total that it replaces.
 
 import { send } from '../../lib/api.js';
-import { number } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { html, useState } from '../../lib/ui.js';
+import { number } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { useWrite } from '../../components/edit.js';
-import { Segments, Select, Text } from '../../components/fields.js';
+import { Segments, Select, Text } from '../../../browser/components/fields.js';
 import { Count } from '../../components/inputs.js';
 import { LocationField, useLocationOfWrite } from '../../components/locations.js';
 import { ActionDialog } from '../../components/overlay.js';
@@ -30,7 +30,7 @@ const ofDamagedUnits = () => [
   { label: t('Write off'), path: 'write-off', sign: 0 },
 ];
 
-/** @param {{ sku: import('../../types').Sku, stock: import('../../types').Stock, damaged?: boolean, onClose: () => void }} props */
+/** @param {{ sku: import('../../../browser/types').Sku, stock: import('../../../browser/types').Stock, damaged?: boolean, onClose: () => void }} props */
 export function Change({ sku, stock, damaged, onClose }) {
   const kinds = damaged ? ofDamagedUnits() : ofGoodUnits();
   const [chosen, choose] = useState(0);

@@ -1,11 +1,11 @@
 // Gives a SKU another code, such as one in place of a code that an import has made.
 
 import { send } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { FormDialog } from '../../components/dialog-form.js';
-import { Text } from '../../components/fields.js';
+import { Text } from '../../../browser/components/fields.js';
 
 /** @param {{ id: string, code?: string }} props */
 export function ChangeCode({ id, code }) {

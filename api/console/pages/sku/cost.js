@@ -1,16 +1,16 @@
 // What one unit of a SKU costs the merchant.
 
 import { send, useResource } from '../../lib/api.js';
-import { money } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
+import { money } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
-import { Tool } from '../../components/basic.js';
+import { html, useState } from '../../../browser/lib/ui.js';
+import { Tool } from '../../../browser/components/basic.js';
 import { FormDialog } from '../../components/dialog-form.js';
-import { Amount, Check } from '../../components/fields.js';
+import { Amount, Check } from '../../../browser/components/fields.js';
 import { Card, Pairs, UnloadedCard } from '../../components/page.js';
 
-/** @param {{ sku: import('../../types').Sku }} props */
+/** @param {{ sku: import('../../../browser/types').Sku }} props */
 export function Cost({ sku }) {
   const path = `/stock/costs/${sku.id}`;
   const { data, error } = useResource(path);

@@ -1,19 +1,19 @@
 // The table of a SKU's movements.
 
-import { number } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
+import { number } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
 import { isTechnical } from '../../lib/technical.js';
-import { html } from '../../lib/ui.js';
+import { html } from '../../../browser/lib/ui.js';
 import { actorName } from '../../components/actor.js';
-import { Icon, Time } from '../../components/basic.js';
+import { Icon, Time } from '../../../browser/components/basic.js';
 import { Index } from '../../components/log-entry.js';
 import { locationFilters, locationName, useLocations } from '../../components/locations.js';
 import { orderLink } from '../../components/payments.js';
 import { DataTable } from '../../components/table.js';
 import { pageOfCase } from '../aftersales/words.js';
 
-/** @typedef {import('../../types').Movement} Movement */
+/** @typedef {import('../../../browser/types').Movement} Movement */
 
 /** Label, icon and tone of each type of movement. @returns {Record<string, string[]>} */
 const movementKinds = () => ({

@@ -1,11 +1,11 @@
 // How a SKU is sold, if not simply from its own stock to anybody.
 
 import { send, useResource } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
-import { Tool } from '../../components/basic.js';
+import { html, useState } from '../../../browser/lib/ui.js';
+import { Tool } from '../../../browser/components/basic.js';
 import { FormDialog } from '../../components/dialog-form.js';
 import { Count } from '../../components/inputs.js';
 import { Card, Pairs } from '../../components/page.js';
@@ -19,7 +19,7 @@ const limits = () => [
   ['presale_quota', t('Presale quota'), t('From stock'), t('Units that presales can sell without any stock.')],
 ];
 
-/** @param {{ sku: import('../../types').Sku }} props */
+/** @param {{ sku: import('../../../browser/types').Sku }} props */
 export function Policy({ sku }) {
   const path = `/skus/${sku.id}/policy`;
   const { data: policy, error } = useResource(path);

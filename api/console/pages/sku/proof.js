@@ -1,11 +1,11 @@
 // How the units on hand follow from everything that has come in and gone out.
 
 import { useResource } from '../../lib/api.js';
-import { number } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
+import { number } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { figureNames } from '../../lib/stock-control.js';
-import { html } from '../../lib/ui.js';
-import { Icon } from '../../components/basic.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Icon } from '../../../browser/components/basic.js';
 import { Card, UnloadedCard } from '../../components/page.js';
 
 const TERMS = /** @type {const} */ ([
@@ -16,7 +16,7 @@ const TERMS = /** @type {const} */ ([
   ['in_transit', -1],
 ]);
 
-/** @param {{ sku: import('../../types').Sku }} props */
+/** @param {{ sku: import('../../../browser/types').Sku }} props */
 export function Proof({ sku }) {
   const { data: proof, error } = useResource(`/skus/${sku.id}/proof`);
   if (!proof) return html`<${UnloadedCard} error=${error} />`;

@@ -1,18 +1,18 @@
 // The safety stock of a SKU with the inputs of its calculation, and its own threshold for alerts.
 
 import { send, useRefreshEvery, useResource } from '../../lib/api.js';
-import { number } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
+import { number } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
-import { Tool } from '../../components/basic.js';
+import { html, useState } from '../../../browser/lib/ui.js';
+import { Tool } from '../../../browser/components/basic.js';
 import { FormDialog } from '../../components/dialog-form.js';
-import { Select } from '../../components/fields.js';
+import { Select } from '../../../browser/components/fields.js';
 import { Count } from '../../components/inputs.js';
 import { useLocations } from '../../components/locations.js';
 import { Card, Pairs, UnloadedCard } from '../../components/page.js';
 
-/** @typedef {import('../../types').SafetyPolicy} SafetyPolicy */
+/** @typedef {import('../../../browser/types').SafetyPolicy} SafetyPolicy */
 /** @typedef {import('../../components/form.js').Binder} Binder */
 /** @typedef {{ id: string, name: string }[]} Locations */
 
@@ -25,7 +25,7 @@ const percent = (/** @type {number} */ level) => number(level, { style: 'percent
 /** @param {SafetyPolicy} policy @param {string} location */
 const quantityAt = (policy, location) => policy.locations.find(one => one.location_id === location)?.quantity;
 
-/** @param {{ sku: import('../../types').Sku }} props */
+/** @param {{ sku: import('../../../browser/types').Sku }} props */
 export function Safety({ sku }) {
   const path = `/stock/safety-policies/${sku.id}`;
   const { data, error } = useResource(path);

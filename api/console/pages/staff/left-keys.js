@@ -1,14 +1,14 @@
 // Offers to revoke the keys of somebody who was disabled or has got another role.
 
 import { send } from '../../lib/api.js';
-import { comma, t } from '../../lib/i18n.js';
-import { html, useState } from '../../lib/ui.js';
+import { comma, t } from '../../../browser/lib/i18n.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { useWrite } from '../../components/edit.js';
 import { Choices } from '../../components/inputs.js';
 import { ActionDialog } from '../../components/overlay.js';
 import { permissionName } from './permissions.js';
 
-/** @param {{ name: string, keys: import('../../types').ApiKey[], onClose: () => void }} props */
+/** @param {{ name: string, keys: import('../../../browser/types').ApiKey[], onClose: () => void }} props */
 export function LeftKeys({ name, keys, onClose }) {
   const [chosen, setChosen] = useState(keys.map(key => key.id));
   const { busy, problem, run } = useWrite(onClose);

@@ -1,6 +1,6 @@
 // Permissions in words.
 
-import { t } from '../../lib/i18n.js';
+import { t } from '../../../browser/lib/i18n.js';
 
 /** @returns {Record<string, string>} */
 const subjects = () => ({

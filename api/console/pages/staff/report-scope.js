@@ -1,16 +1,16 @@
 // The part of the sales that the reports of an analyst or of a key contain.
 
 import { useList } from '../../lib/api.js';
-import { colon, comma, t } from '../../lib/i18n.js';
+import { colon, comma, t } from '../../../browser/lib/i18n.js';
 import { isInUse } from '../../lib/places.js';
-import { countries, listedCode, placeName, regionsOf } from '../../lib/regions.js';
+import { countries, listedCode, placeName, regionsOf } from '../../../browser/lib/regions.js';
 import { may } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
+import { html } from '../../../browser/lib/ui.js';
 import { AgentField, useAgent } from '../../components/agents.js';
-import { Check, Select } from '../../components/fields.js';
+import { Check, Select } from '../../../browser/components/fields.js';
 import { Chips, Group } from '../../components/inputs.js';
 
-/** @typedef {import('../../types').ReportScope} ReportScope */
+/** @typedef {import('../../../browser/types').ReportScope} ReportScope */
 
 /** The API allows a key with a scope no other permissions. */
 export const SCOPED_PERMISSIONS = ['reports:read', 'catalog:read', 'settings:read'];

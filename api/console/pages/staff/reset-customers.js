@@ -1,12 +1,12 @@
 // Names the customers as whom somebody who was disabled or has got another role can still sign in.
 
-import { readableEmail } from '../../lib/email.js';
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
-import { html } from '../../lib/ui.js';
-import { Dialog } from '../../components/dialog.js';
+import { readableEmail } from '../../../browser/lib/email.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Dialog } from '../../../browser/components/dialog.js';
 
-/** @param {{ name: string, customers: import('../../types').ResetCustomer[], onClose: () => void }} props */
+/** @param {{ name: string, customers: import('../../../browser/types').ResetCustomer[], onClose: () => void }} props */
 export const ResetCustomers = ({ name, customers, onClose }) => html`
   <${Dialog} title=${t('{name} may know these customers’ passwords', { name })} onClose=${onClose}>
     <div class="stack">

@@ -2,12 +2,12 @@
 
 import { get, getPages, send } from '../../lib/api.js';
 import { requests } from '../../lib/declarations.js';
-import { t } from '../../lib/i18n.js';
-import { logoPicture } from '../../lib/photos.js';
-import { EU } from '../../lib/regions.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { logoPicture } from '../../../browser/lib/photos.js';
+import { EU } from '../../../browser/lib/regions.js';
 import { may, session } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
-import { Check, Text } from '../../components/fields.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Check, Text } from '../../../browser/components/fields.js';
 import { PictureField } from '../../components/picture-field.js';
 import { manufacturerFields, NOBODY, saveManufacturer } from '../manufacturers.js';
 import { CHANNELS } from '../notifications/frame.js';
@@ -20,7 +20,7 @@ import { LogoAdvice, Presets } from '../shop/look/brand.js';
  * A part is saved only if it was edited, or `isProposed` with all that it needs. `path` is the page with all its settings.
  * @typedef {{ title: string, note?: string, path: string, initial: any, isProposed?: boolean, save: (values: any) => Promise<unknown>,
  *   form: (field: import('../../components/form.js').Binder, values: any, set: (some: object) => void) => any }} Part
- * @typedef {import('../../types').SetupChecklist} Checklist
+ * @typedef {import('../../../browser/types').SetupChecklist} Checklist
  * @typedef {(list: Checklist) => Promise<Part | Part[]>} PartReader
  */
 
@@ -204,7 +204,7 @@ async function assign(manufacturer_id, product_ids) {
 /** Proposes one manufacturer for each vendor that an import has named. @type {PartReader} */
 async function manufacturers() {
   const products = await readAll('/products', { status_in: 'ACTIVE', lacks: 'MANUFACTURER' });
-  const vendorOf = (/** @type {import('../../types').Product} */ { attributes }) =>
+  const vendorOf = (/** @type {import('../../../browser/types').Product} */ { attributes }) =>
     attributes.Manufacturer ?? attributes.Vendor ?? attributes.Brand ?? '';
   const named = async (/** @type {string} */ name) => (await readAll('/manufacturers')).find(one => one.name === name);
 
@@ -234,7 +234,7 @@ async function manufacturers() {
 /** A page that has a draft is finished in its editor. @type {PartReader} */
 async function legalPages({ missing_pages }) {
   const pages = await readAll('/pages');
-  /** @type {import('../../types').PageOutline[]} */
+  /** @type {import('../../../browser/types').PageOutline[]} */
   const outlines = (await read('/pages/outlines')).data;
   const unwritten = outlines.filter(({ role }) => missing_pages.includes(role) && !pages.some(page => page.role === role));
 

@@ -1,14 +1,14 @@
 // Alerts of low, empty and refilled stock, and the shop's threshold for them.
 
 import { send, useResource } from '../../lib/api.js';
-import { number } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
+import { number } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
 import { alertTypes } from '../../lib/stock-control.js';
-import { html, useState } from '../../lib/ui.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { Button, usePost } from '../../components/actions.js';
-import { statusBadge, Time } from '../../components/basic.js';
+import { statusBadge, Time } from '../../../browser/components/basic.js';
 import { FormDialog } from '../../components/dialog-form.js';
 import { Count } from '../../components/inputs.js';
 import { Principal } from '../../components/payments.js';
@@ -16,7 +16,7 @@ import { Page } from '../../components/page.js';
 import { Banner, Empty } from '../../components/state.js';
 import { DataTable } from '../../components/table.js';
 
-/** @typedef {import('../../types').StockAlert} StockAlert */
+/** @typedef {import('../../../browser/types').StockAlert} StockAlert */
 
 const [PATH, SETTINGS] = ['/stock/alerts', '/config/stock-alerts'];
 
@@ -89,7 +89,7 @@ function status(alert, acknowledge) {
   `;
 }
 
-/** @param {{ of: import('../../types').AlertSettings, onClose: () => void }} props */
+/** @param {{ of: import('../../../browser/types').AlertSettings, onClose: () => void }} props */
 function Settings({ of, onClose }) {
   /** @param {typeof of} values */
   const write = ({ low_threshold, hysteresis, version }) =>

@@ -1,23 +1,23 @@
 // One stock check: its differences, and their repair by two people.
 
 import { useRefreshEvery, useResource } from '../../lib/api.js';
-import { number, time } from '../../lib/format.js';
-import { colon, t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
+import { number, time } from '../../../browser/lib/format.js';
+import { colon, t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
 import { checkStatuses, figureNames } from '../../lib/stock-control.js';
-import { html } from '../../lib/ui.js';
+import { html } from '../../../browser/lib/ui.js';
 import { ActionButtons } from '../../components/actions.js';
 import { AgentLink } from '../../components/agents.js';
 import { useNeedsOther } from '../../components/approval.js';
-import { statusBadge } from '../../components/basic.js';
+import { statusBadge } from '../../../browser/components/basic.js';
 import { logEntry } from '../../components/log-entry.js';
-import { Text } from '../../components/fields.js';
+import { Text } from '../../../browser/components/fields.js';
 import { useLocations } from '../../components/locations.js';
 import { Card, Page, Pairs, UnloadedCard, UnloadedPage } from '../../components/page.js';
 import { Principal } from '../../components/payments.js';
 import { Banner } from '../../components/state.js';
 
-/** @typedef {import('../../types').StockCheck} StockCheck */
+/** @typedef {import('../../../browser/types').StockCheck} StockCheck */
 
 /** Interval at which a running check is read, in ms. */
 const POLL_MS = 1_000;

@@ -1,21 +1,21 @@
 // The list of stock checks.
 
 import { send } from '../../lib/api.js';
-import { number, time } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { go, href } from '../../lib/router.js';
+import { number, time } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { go, href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
 import { checkStatuses } from '../../lib/stock-control.js';
-import { html } from '../../lib/ui.js';
+import { html } from '../../../browser/lib/ui.js';
 import { Button } from '../../components/actions.js';
-import { statusBadge } from '../../components/basic.js';
+import { statusBadge } from '../../../browser/components/basic.js';
 import { useWrite } from '../../components/edit.js';
 import { Principal } from '../../components/payments.js';
 import { Page } from '../../components/page.js';
 import { Empty, Reason } from '../../components/state.js';
 import { DataTable } from '../../components/table.js';
 
-/** @typedef {import('../../types').StockCheck} StockCheck */
+/** @typedef {import('../../../browser/types').StockCheck} StockCheck */
 
 const PATH = '/stock/checks';
 

@@ -2,22 +2,22 @@
 // when it was typed, so a parcel that leaves in the meantime is not counted back in.
 
 import { Problem, refresh, send } from '../../lib/api.js';
-import { number } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { route, setQuery } from '../../lib/router.js';
+import { number } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { route, setQuery } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { SaveBar } from '../../components/form.js';
 import { Count } from '../../components/inputs.js';
 import { LocationField } from '../../components/locations.js';
 import { Empty } from '../../components/state.js';
 import { DataTable } from '../../components/table.js';
-import { toast } from '../../components/toast.js';
+import { toast } from '../../../browser/components/toast.js';
 import { StockPage } from './frame.js';
 import { skuColumns, stockAt, stockedAt } from './levels.js';
 import { StockRefusal } from './refusal.js';
 
-/** @typedef {import('../../types').StockLevel} StockLevel */
+/** @typedef {import('../../../browser/types').StockLevel} StockLevel */
 /** @typedef {{ name: string, expected: number, quantity: number | string | null, fault?: Problem, isSaved?: boolean }} Counted */
 
 export default function StockCount() {

@@ -1,10 +1,10 @@
 // The SKUs for which buyers have asked "Tell me when it is back".
 
-import { number } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
-import { html } from '../../lib/ui.js';
-import { Time } from '../../components/basic.js';
+import { number } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Time } from '../../../browser/components/basic.js';
 import { Empty } from '../../components/state.js';
 import { DataTable } from '../../components/table.js';
 import { StockPage } from './frame.js';

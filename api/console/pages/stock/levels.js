@@ -1,13 +1,13 @@
 // The figures of a SKU's stock, as several pages show them.
 
-import { number } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { route } from '../../lib/router.js';
-import { html } from '../../lib/ui.js';
-import { Thumb } from '../../components/basic.js';
+import { number } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { route } from '../../../browser/lib/router.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Thumb } from '../../../browser/components/basic.js';
 
-/** @typedef {import('../../types').StockLevel} StockLevel */
-/** @typedef {import('../../types').Stock | StockLevel} Totals */
+/** @typedef {import('../../../browser/types').StockLevel} StockLevel */
+/** @typedef {import('../../../browser/types').Stock | StockLevel} Totals */
 
 /** Units from which on the stock of a SKU is no longer called low. The server uses the same number for `low=1`. */
 const LOW_UNITS = 5;

@@ -1,12 +1,12 @@
 // The dialog that creates a transfer or an expected delivery.
 
 import { send } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
-import { go } from '../../lib/router.js';
-import { html } from '../../lib/ui.js';
-import { Tool } from '../../components/basic.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { go } from '../../../browser/lib/router.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Tool } from '../../../browser/components/basic.js';
 import { tidy, useWrite } from '../../components/edit.js';
-import { Select, Text } from '../../components/fields.js';
+import { Select, Text } from '../../../browser/components/fields.js';
 import { useDraft } from '../../components/form.js';
 import { Count, Moment, Optional } from '../../components/inputs.js';
 import { locationOptions, useLocations } from '../../components/locations.js';

@@ -1,10 +1,10 @@
 // Why a change of stock has failed. A count below the reserved units leads to the orders that hold them.
 
-import { t } from '../../lib/i18n.js';
-import { IN_PRESALE, TO_SHIP, UNPAID } from '../../lib/orders.js';
-import { href } from '../../lib/router.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { IN_PRESALE, TO_SHIP, UNPAID } from '../../../browser/lib/orders.js';
+import { href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
+import { html } from '../../../browser/lib/ui.js';
 import { Banner } from '../../components/state.js';
 
 /** @param {{ sku: string, name?: string, problem: any }} props */

@@ -1,12 +1,12 @@
 // Reservations, which tills and other programs make. Staff can release them.
 
 import { send, useResource } from '../../lib/api.js';
-import { number } from '../../lib/format.js';
-import { comma, t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
+import { number } from '../../../browser/lib/format.js';
+import { comma, t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
-import { statusBadge, Time } from '../../components/basic.js';
+import { html, useState } from '../../../browser/lib/ui.js';
+import { statusBadge, Time } from '../../../browser/components/basic.js';
 import { FormDialog } from '../../components/dialog-form.js';
 import { locationName, useLocations } from '../../components/locations.js';
 import { orderLink } from '../../components/payments.js';
@@ -16,7 +16,7 @@ import { DataTable } from '../../components/table.js';
 import { StockPage } from './frame.js';
 import { reservationStatuses } from './statuses.js';
 
-/** @typedef {import('../../types').Reservation} Reservation */
+/** @typedef {import('../../../browser/types').Reservation} Reservation */
 
 const PATH = '/stock/reservations';
 

@@ -1,6 +1,6 @@
 // The statuses and events of transfers and reservations.
 
-import { t } from '../../lib/i18n.js';
+import { t } from '../../../browser/lib/i18n.js';
 
 /** @typedef {import('../../lib/payments.js').Statuses} Statuses */
 

@@ -1,13 +1,13 @@
 // One transfer: its units, its history, and the dialogs that ship and receive it.
 
 import { send, useResource } from '../../lib/api.js';
-import { time } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
+import { time } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { ActionButtons, Button } from '../../components/actions.js';
-import { statusBadge } from '../../components/basic.js';
+import { statusBadge } from '../../../browser/components/basic.js';
 import { useWrite } from '../../components/edit.js';
 import { useDraft } from '../../components/form.js';
 import { Count } from '../../components/inputs.js';
@@ -17,14 +17,14 @@ import { Card, Page, UnloadedPage } from '../../components/page.js';
 import { Principal } from '../../components/payments.js';
 import { SkuLabel, useSkus } from '../../components/skus.js';
 import { Banner } from '../../components/state.js';
-import { Timeline } from '../../components/timeline.js';
+import { Timeline } from '../../../browser/components/timeline.js';
 import { UnitsTable } from './levels.js';
 import { transferStatuses, transferSteps } from './statuses.js';
 import { expectedDay, routeOf } from './transfers.js';
 
-/** @typedef {import('../../types').StockTransfer} Transfer */
+/** @typedef {import('../../../browser/types').StockTransfer} Transfer */
 
-/** @param {import('../../types').TransferLine} line */
+/** @param {import('../../../browser/types').TransferLine} line */
 const outstanding = ({ quantity, received, damaged, lost, cancelled }) => quantity - received - damaged - lost - cancelled;
 
 /** @param {{ id: string }} props */

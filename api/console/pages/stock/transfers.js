@@ -1,12 +1,12 @@
 // All transfers and expected deliveries.
 
-import { clock, number, time } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
+import { clock, number, time } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { Button } from '../../components/actions.js';
-import { statusBadge, Time } from '../../components/basic.js';
+import { statusBadge, Time } from '../../../browser/components/basic.js';
 import { locationFilters, locationName, useLocations } from '../../components/locations.js';
 import { Empty } from '../../components/state.js';
 import { DataTable } from '../../components/table.js';
@@ -14,7 +14,7 @@ import { StockPage } from './frame.js';
 import { NewTransfer } from './new-transfer.js';
 import { transferStatuses } from './statuses.js';
 
-/** @typedef {import('../../types').StockTransfer} Transfer */
+/** @typedef {import('../../../browser/types').StockTransfer} Transfer */
 
 const PATH = '/stock/transfers';
 

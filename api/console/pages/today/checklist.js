@@ -1,18 +1,18 @@
 // What still prevents a sale, what is advised, and the button that opens the shop.
 
 import { send, useResource } from '../../lib/api.js';
-import { lang, t } from '../../lib/i18n.js';
+import { lang, t } from '../../../browser/lib/i18n.js';
 import { useOpening, useShopLink } from '../../lib/opening.js';
-import { href, route, setQuery } from '../../lib/router.js';
-import { html, useState } from '../../lib/ui.js';
-import { Icon, Tool } from '../../components/basic.js';
+import { href, route, setQuery } from '../../../browser/lib/router.js';
+import { html, useState } from '../../../browser/lib/ui.js';
+import { Icon, Tool } from '../../../browser/components/basic.js';
 import { useWrite } from '../../components/edit.js';
 import { Card, Meter } from '../../components/page.js';
 import { Reason } from '../../components/state.js';
 import { roleNames } from '../shop/page-words.js';
 
-/** @typedef {import('../../types').SetupChecklist} List */
-/** @typedef {import('../../types').SetupStep} Step */
+/** @typedef {import('../../../browser/types').SetupChecklist} List */
+/** @typedef {import('../../../browser/types').SetupStep} Step */
 
 /** Holds what prevented a sale when the list was hidden, so that a new obstacle shows it again. */
 const HIDDEN_KEY = 'agora.checklist';

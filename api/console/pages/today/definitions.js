@@ -1,6 +1,6 @@
 // What the figures of Today and of the live page mean.
 
-import { t } from '../../lib/i18n.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { buyerReports } from '../reports/buyer-figures.js';
 import { salesFigures } from '../reports/figures.js';
 

@@ -1,17 +1,17 @@
 // The figures of the shop's day, which Today and the live page share.
 
-import { digits, money, number, percent, time } from '../../lib/format.js';
-import { lang, loadWords, t } from '../../lib/i18n.js';
-import { href, route, setQuery } from '../../lib/router.js';
-import { html, useEffect, useState } from '../../lib/ui.js';
+import { digits, money, number, percent, time } from '../../../browser/lib/format.js';
+import { lang, loadWords, t } from '../../../browser/lib/i18n.js';
+import { href, route, setQuery } from '../../../browser/lib/router.js';
+import { html, useEffect, useState } from '../../../browser/lib/ui.js';
 import { Chart, Legend } from '../../components/chart.js';
-import { Segments } from '../../components/fields.js';
+import { Segments } from '../../../browser/components/fields.js';
 import { Menu } from '../../components/overlay.js';
 import { Figure } from '../../components/page.js';
 import { Banner, Ghost } from '../../components/state.js';
 
-/** @typedef {import('../../types').LiveSales} LiveSales */
-/** @typedef {import('../../types').SalesToday} SalesToday */
+/** @typedef {import('../../../browser/types').LiveSales} LiveSales */
+/** @typedef {import('../../../browser/types').SalesToday} SalesToday */
 
 /** @type {Intl.DateTimeFormatOptions} */
 export const HOUR = { hour: '2-digit', minute: '2-digit' };
@@ -144,11 +144,11 @@ export const IncompleteBanner = () => html`
   <${Banner} tone="warn" text=${t('The shop’s history is still being read, so figures are incomplete. This page updates itself.')} />
 `;
 
-/** @param {import('../../types').SalesDrop} drop */
+/** @param {import('../../../browser/types').SalesDrop} drop */
 export const dropTitle = drop =>
   drop.metric === 'ORDERS' ? t('Far fewer orders than usual') : t('Far more payments fail than usual');
 
-/** @param {{ drops?: import('../../types').SalesDrop[] }} props */
+/** @param {{ drops?: import('../../../browser/types').SalesDrop[] }} props */
 export const DropBanners = ({ drops = [] }) =>
   drops.map(drop => html`
     <${Banner} key=${drop.id} tone="bad" text=${dropTitle(drop)} detail=${t('Since {time}', { time: time(drop.since) })}>

@@ -2,22 +2,22 @@
 
 import { refresh, send, useResource } from '../../lib/api.js';
 import { isLocal } from '../../lib/foreign.js';
-import { t } from '../../lib/i18n.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { isInUse } from '../../lib/places.js';
-import { go, route } from '../../lib/router.js';
+import { go, route } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
-import { Check } from '../../components/fields.js';
+import { html, useState } from '../../../browser/lib/ui.js';
+import { Check } from '../../../browser/components/fields.js';
 import { Card } from '../../components/page.js';
 import { Reason } from '../../components/state.js';
-import { toast } from '../../components/toast.js';
+import { toast } from '../../../browser/components/toast.js';
 
 /** On a phone, the open list would fill the screen. */
 const IS_WIDE = matchMedia('(min-width: 52rem)').matches;
 
 const OF_AGENTS = ['release_after_returns', 'debts_set_off', 'new_payees_confirmed', 'unpaid_restocks_max_bps'];
 
-/** @returns {Record<import('../../types').Protection['name'], string>} */
+/** @returns {Record<import('../../../browser/types').Protection['name'], string>} */
 const labels = () => ({
   unpaid_share_max_bps: t('Unpaid orders can’t hold all stock'),
   unpaid_allowance_units: t('Up to 20 units can be bought without online payment'),
@@ -63,7 +63,7 @@ const cautions = () => ({
 
 /** @param {{ isEmpty: boolean }} props An empty shop is set up on its first screen. */
 export function Protections({ isEmpty }) {
-  /** @type {import('../../types').Setup | undefined} */
+  /** @type {import('../../../browser/types').Setup | undefined} */
   const setup = useResource(may('settings:write') && '/setup').data;
   const [dialog, setDialog] = useState(/** @type {any} */ (null));
   const off = setup?.protections.filter(one => !one.is_on && isLocal(one.name)) ?? [];
@@ -99,7 +99,7 @@ export function Protections({ isEmpty }) {
   `;
 }
 
-/** @param {{ offered: import('../../types').Protection['name'][] }} props */
+/** @param {{ offered: import('../../../browser/types').Protection['name'][] }} props */
 function NewDefaults({ offered }) {
   const [declined, setDeclined] = useState(/** @type {Record<string, boolean>} */ ({}));
   const [problem, setProblem] = useState(null);

@@ -2,17 +2,17 @@
 
 import { get, send } from '../../lib/api.js';
 import { allCurrencies, CURRENCY_OF } from '../../lib/currencies.js';
-import { home, zone } from '../../lib/format.js';
-import { shopLanguages, t } from '../../lib/i18n.js';
-import { countries } from '../../lib/regions.js';
+import { home, zone } from '../../../browser/lib/format.js';
+import { shopLanguages, t } from '../../../browser/lib/i18n.js';
+import { countries } from '../../../browser/lib/regions.js';
 import { session } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
+import { html } from '../../../browser/lib/ui.js';
 import { FormDialog } from '../../components/dialog-form.js';
-import { Select, Text } from '../../components/fields.js';
+import { Select, Text } from '../../../browser/components/fields.js';
 
 /** @typedef {import('../../components/form.js').Binder} Binder */
 
-/** @param {import('../../types').NewSetup} values */
+/** @param {import('../../../browser/types').NewSetup} values */
 export async function setUp(values) {
   // Without a language, the setup itself chooses only among those of release 0.8.
   const language = values.language || (await get(`/setup/proposal?country=${values.country}`)).body.language;
@@ -26,7 +26,7 @@ export async function setUp(values) {
   if (session.value) session.value = { ...session.value, shop };
 }
 
-/** A shop with contents sees what its country's file would change. @param {import('../../types').NewSetup} values */
+/** A shop with contents sees what its country's file would change. @param {import('../../../browser/types').NewSetup} values */
 async function setUpAndCompare(values) {
   await setUp(values);
   location.hash = '#/settings/country?compare=1';
@@ -91,7 +91,7 @@ function Place({ field }) {
   `;
 }
 
-/** @param {{ of: import('../../types').Setup, onClose: () => void }} props */
+/** @param {{ of: import('../../../browser/types').Setup, onClose: () => void }} props */
 export function SetupDialog({ of: { name, country, currency, time_zone, language, public_url, set_up_at }, onClose }) {
   return html`
     <${FormDialog}

@@ -1,17 +1,17 @@
 // The work that waits for staff, each kind with a link to its list.
 
 import { get, useResource } from '../../lib/api.js';
-import { ago, money, now, number, time } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { UNPAID } from '../../lib/orders.js';
-import { href } from '../../lib/router.js';
+import { ago, money, now, number, time } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { UNPAID } from '../../../browser/lib/orders.js';
+import { href } from '../../../browser/lib/router.js';
 import { may, mayInvoice, maySeeInvoiceCounter } from '../../lib/session.js';
 import { lastError, useMissedMessages, useStuckMessages } from '../../lib/stuck-messages.js';
-import { html, useEffect, useState } from '../../lib/ui.js';
-import { Icon } from '../../components/basic.js';
+import { html, useEffect, useState } from '../../../browser/lib/ui.js';
+import { Icon } from '../../../browser/components/basic.js';
 import { withoutPayouts, withoutRefunds } from './overlap.js';
 
-/** @typedef {import('../../types').Refund} Refund */
+/** @typedef {import('../../../browser/types').Refund} Refund */
 
 /**
  * Returns a task that counts the first page of a list. Without a path, or without rows, it has no count.
@@ -41,7 +41,7 @@ const TROUBLE_MS = 7 * 24 * 3_600_000;
 
 function useTroubledParcels() {
   const query = { status_in: 'EXCEPTION,RETURNING,RETURNED,LOST' };
-  /** @type {import('../../types').Parcel[]} */
+  /** @type {import('../../../browser/types').Parcel[]} */
   const parcels = useResource('/shipments', query).data?.data ?? [];
   const hasNotLeft = (/** @type {(typeof parcels)[0]} */ one) => one.tracking.status === 'EXCEPTION' && !one.tracking_no;
   const n = parcels.filter(one => hasNotLeft(one) || now.value - Date.parse(one.updated_at) < TROUBLE_MS).length;
@@ -53,7 +53,7 @@ function useTroubledParcels() {
   };
 }
 
-/** @param {import('../../types').Tasks} counts @param {Refund[]} failed */
+/** @param {import('../../../browser/types').Tasks} counts @param {Refund[]} failed */
 const useFulfilmentTasks = (
   {
     aftersales_to_review: review,
@@ -132,7 +132,7 @@ function useLowStock(count) {
 
 /**
  * Returns the tasks with refunds and statements, and the latest day that was reconciled, if all statements match.
- * @param {import('../../types').Tasks} counts
+ * @param {import('../../../browser/types').Tasks} counts
  */
 function useMoneyTasks({ refunds_to_approve: refunds, refunds_to_pay: owed, credits_to_approve: credits }) {
   const mayRead = may('payments:read');
@@ -195,7 +195,7 @@ function useMoneyTasks({ refunds_to_approve: refunds, refunds_to_pay: owed, cred
   return { tasks, failed: failed.listed, matchedDay: statements.isDone && matched?.date };
 }
 
-/** @param {import('../../types').Tasks} counts */
+/** @param {import('../../../browser/types').Tasks} counts */
 function agentTasks(counts) {
   const { withdrawals_to_approve: requested, withdrawals_to_pay: approved, withdrawals_stuck: stuck } = counts;
   const { adjustments_to_approve: credits, commissions_to_review: flagged, agents_to_approve: applied } = counts;
@@ -248,7 +248,7 @@ function agentTasks(counts) {
   return [owing, ...(may('withdrawals:approve') ? ofPayers : []), ...(may('agents:write') ? ofManagers : [])];
 }
 
-/** @param {import('../../types').Tasks} counts @param {Refund[]} failed */
+/** @param {import('../../../browser/types').Tasks} counts @param {Refund[]} failed */
 function useOrdersToRefund({ to_refund: all, refunds_to_pay: owed }, failed) {
   const query = { status_in: 'REFUNDING' };
   const orders = useResource(!!all && '/orders', query).data?.data ?? [];
@@ -258,7 +258,7 @@ function useOrdersToRefund({ to_refund: all, refunds_to_pay: owed }, failed) {
 }
 
 function useFailingSinks() {
-  /** @type {import('../../types').Sink[]} */
+  /** @type {import('../../../browser/types').Sink[]} */
   const sinks = useResource(may('webhooks:read') && '/sinks').data?.data ?? [];
   const n = sinks.filter(one => one.status === 'DISABLED' || (one.status === 'ACTIVE' && one.failing_since)).length;
   return { count: n || undefined, label: t('failing sink|failing sinks', { n }), to: href('/sinks'), icon: 'database' };
@@ -271,7 +271,7 @@ function useFailingUpload() {
 
 /** Reads the losses of the last 30 days only once, because the report is too much work for every new order. */
 function useLosses() {
-  const [totals, setTotals] = useState(/** @type {import('../../types').LossTotal[]} */ ([]));
+  const [totals, setTotals] = useState(/** @type {import('../../../browser/types').LossTotal[]} */ ([]));
   useEffect(() => {
     if (!may('payments:read')) return;
     get('/reports/losses', { limit: 1 }).then(
@@ -319,7 +319,7 @@ const urgent = (path, tone, text, query) => html`
   </li>
 `;
 
-/** @typedef {import('../../types').NotificationChannel} Channel */
+/** @typedef {import('../../../browser/types').NotificationChannel} Channel */
 
 /** Whether a mail server has alerts for staff, and no channel has a reader for them. @param {Channel[]} active */
 function lacksReader(active) {
@@ -343,9 +343,9 @@ function MessageTasks() {
   `;
 }
 
-/** @param {{ unrated: import('../../types').Warning[] }} props */
+/** @param {{ unrated: import('../../../browser/types').Warning[] }} props */
 function TaxTasks({ unrated }) {
-  /** @type {Partial<import('../../types').TaxTasks>} */
+  /** @type {Partial<import('../../../browser/types').TaxTasks>} */
   const { untaxed_sales: n, threshold } = useResource(may('payments:read') && '/reports/tax-tasks').data ?? {};
   const settings = useResource(unrated.length > 0 && '/config/tax').data;
   const places = [...new Set(unrated.flatMap(one => one.value.split(', ')))].join(', ').replace('*', t('other countries'));
@@ -368,18 +368,29 @@ function TaxTasks({ unrated }) {
   ];
 }
 
-/** @param {{ of: import('../../types').Tasks }} props */
+/** @param {{ of: import('../../../browser/types').Tasks }} props */
 export function Tasks({ of }) {
   const { tasks, failed, matchedDay } = useMoneyTasks(of);
   const stuck = useStuckMessages();
   const { data: invoices } = useResource(maySeeInvoiceCounter() && '/invoices/counter');
   const { data: warnings } = useResource('/warnings');
-  const noFees = warnings?.data.find((/** @type {import('../../types').Warning} */ one) => one.code === 'NO_SHIPPING_FEES');
-  const noAddress = warnings?.data.some((/** @type {import('../../types').Warning} */ one) => one.code === 'NO_PUBLIC_URL');
-  const weights = warnings?.data.filter((/** @type {import('../../types').Warning} */ one) => one.code === 'NO_WEIGHT').length;
-  const unrated = warnings?.data.filter((/** @type {import('../../types').Warning} */ one) => one.code === 'NO_TAX_RATE') ?? [];
-  const oldTable = warnings?.data.find((/** @type {import('../../types').Warning} */ one) => one.code === 'OLD_TAX_TABLE');
-  const noRate = warnings?.data.some((/** @type {import('../../types').Warning} */ one) => one.code === 'NO_EXCHANGE_RATE');
+  const noFees = warnings?.data.find(
+    (/** @type {import('../../../browser/types').Warning} */ one) => one.code === 'NO_SHIPPING_FEES',
+  );
+  const noAddress = warnings?.data.some(
+    (/** @type {import('../../../browser/types').Warning} */ one) => one.code === 'NO_PUBLIC_URL',
+  );
+  const weights = warnings?.data.filter(
+    (/** @type {import('../../../browser/types').Warning} */ one) => one.code === 'NO_WEIGHT',
+  ).length;
+  const unrated =
+    warnings?.data.filter((/** @type {import('../../../browser/types').Warning} */ one) => one.code === 'NO_TAX_RATE') ?? [];
+  const oldTable = warnings?.data.find(
+    (/** @type {import('../../../browser/types').Warning} */ one) => one.code === 'OLD_TAX_TABLE',
+  );
+  const noRate = warnings?.data.some(
+    (/** @type {import('../../../browser/types').Warning} */ one) => one.code === 'NO_EXCHANGE_RATE',
+  );
   const oldTables = oldTable?.value.split(', ').length;
   const names =
     warnings?.data.length -

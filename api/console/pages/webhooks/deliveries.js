@@ -1,16 +1,16 @@
 // The attempts of a webhook, its parked deliveries, and the dialogs that send something.
 
 import { get, send } from '../../lib/api.js';
-import { fromShopTime, number } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
+import { fromShopTime, number } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
+import { html } from '../../../browser/lib/ui.js';
 import { Button } from '../../components/actions.js';
-import { Copy, statusBadge, Time } from '../../components/basic.js';
-import { Dialog } from '../../components/dialog.js';
+import { Copy, statusBadge, Time } from '../../../browser/components/basic.js';
+import { Dialog } from '../../../browser/components/dialog.js';
 import { FormDialog } from '../../components/dialog-form.js';
-import { Segments, Select, Text } from '../../components/fields.js';
+import { Segments, Select, Text } from '../../../browser/components/fields.js';
 import { Pairs } from '../../components/page.js';
 import { Banner, Empty } from '../../components/state.js';
 import { DataTable } from '../../components/table.js';
@@ -19,8 +19,8 @@ import { selectedBy, useEventTypes } from './form.js';
 import { resultBadge } from './status.js';
 
 /**
- * @typedef {import('../../types').WebhookAttempt} Attempt
- * @typedef {import('../../types').ParkedDelivery} Parked
+ * @typedef {import('../../../browser/types').WebhookAttempt} Attempt
+ * @typedef {import('../../../browser/types').ParkedDelivery} Parked
  * @typedef {import('../../components/form.js').Binder} Binder
  */
 
@@ -244,7 +244,7 @@ export const AttemptDialog = ({ of, onClose }) => html`
   <//>
 `;
 
-/** @param {{ webhook: import('../../types').Webhook, onSent: (attempt: Attempt) => void, onClose: () => void }} props */
+/** @param {{ webhook: import('../../../browser/types').Webhook, onSent: (attempt: Attempt) => void, onClose: () => void }} props */
 export function TestDialog({ webhook, onSent, onClose }) {
   const { all, groups } = useEventTypes(webhook.types);
   const [selected, words] = [new Set(webhook.types.flatMap(name => selectedBy(all, name))), names()];

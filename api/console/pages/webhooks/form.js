@@ -1,17 +1,17 @@
 // The dialog that creates or changes a webhook, with the choice of event types, and the one that shows its secret.
 
 import { get, send, useResource } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { isInUse } from '../../lib/places.js';
-import { html, useState } from '../../lib/ui.js';
-import { Icon } from '../../components/basic.js';
+import { html, useState } from '../../../browser/lib/ui.js';
+import { Icon } from '../../../browser/components/basic.js';
 import { FormDialog } from '../../components/dialog-form.js';
-import { Check, Text } from '../../components/fields.js';
+import { Check, Text } from '../../../browser/components/fields.js';
 import { Secret } from '../../components/secret.js';
 import { Loading, Reason } from '../../components/state.js';
 import { names } from '../changes/events.js';
 
-/** @typedef {import('../../types').EventType} EventType */
+/** @typedef {import('../../../browser/types').EventType} EventType */
 
 /** The API refuses more. */
 const TYPES_MAX = 50;
@@ -167,7 +167,7 @@ export const writerOver = (list, settings) => async (seen, method, body) => {
 
 export const writeOver = writerOver('/webhooks', ['name', 'url', 'types']);
 
-/** @param {{ webhook?: import('../../types').Webhook, onCreated?: (made: any) => void, onClose: () => void }} props */
+/** @param {{ webhook?: import('../../../browser/types').Webhook, onCreated?: (made: any) => void, onClose: () => void }} props */
 export function WebhookDialog({ webhook, onCreated, onClose }) {
   const { name, url = '', types = [] } = webhook ?? {};
   /** @param {any} values */

@@ -1,8 +1,8 @@
 // What the developer of a receiver needs to know.
 
-import { t } from '../../lib/i18n.js';
-import { html } from '../../lib/ui.js';
-import { Copy } from '../../components/basic.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Copy } from '../../../browser/components/basic.js';
 import { Card } from '../../components/page.js';
 
 const VERIFY = "import { Webhook } from 'standardwebhooks';\nnew Webhook(secret).verify(rawBody, headers);";

@@ -1,18 +1,18 @@
 // What the pages of a webhook and of a sink have in common.
 
 import { useResource } from '../../lib/api.js';
-import { number } from '../../lib/format.js';
-import { comma, t } from '../../lib/i18n.js';
-import { go } from '../../lib/router.js';
-import { html, useRef } from '../../lib/ui.js';
+import { number } from '../../../browser/lib/format.js';
+import { comma, t } from '../../../browser/lib/i18n.js';
+import { go } from '../../../browser/lib/router.js';
+import { html, useRef } from '../../../browser/lib/ui.js';
 import { actorKind } from '../../components/actor.js';
-import { Time } from '../../components/basic.js';
+import { Time } from '../../../browser/components/basic.js';
 import { FormDialog } from '../../components/dialog-form.js';
 import { permissionName } from '../staff/permissions.js';
 import { typeText } from './status.js';
 
 /**
- * @typedef {import('../../types').Webhook | import('../../types').Sink} Receiver
+ * @typedef {import('../../../browser/types').Webhook | import('../../../browser/types').Sink} Receiver
  * @typedef {import('../../components/actions.js').Action} Action
  * @typedef {ReturnType<typeof import('./form.js').writerOver>} Writer
  */

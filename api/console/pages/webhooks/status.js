@@ -1,10 +1,10 @@
 // The state of a webhook, and the result of an attempt, in words.
 
-import { t } from '../../lib/i18n.js';
-import { html } from '../../lib/ui.js';
-import { statusBadge } from '../../components/basic.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html } from '../../../browser/lib/ui.js';
+import { statusBadge } from '../../../browser/components/basic.js';
 
-/** @typedef {import('../../types').Webhook} Webhook */
+/** @typedef {import('../../../browser/types').Webhook} Webhook */
 
 /** @param {Webhook} webhook */
 export const titleOf = ({ name, url }) => name ?? URL.parse(url)?.host ?? url;
@@ -20,7 +20,7 @@ export const webhookBadge = ({ status, failing_since: since }) =>
     status,
   );
 
-/** @param {import('../../types').WebhookAttempt} attempt */
+/** @param {import('../../../browser/types').WebhookAttempt} attempt */
 export function resultBadge({ result, response }) {
   const label = response ? `HTTP ${response.status}` : t('No response');
   return statusBadge({ SUCCEEDED: [label, 'good', 'full'], FAILED: [label, 'bad', 'alert'] }, result);

@@ -1,7 +1,7 @@
 // Corrections of agents' balances, some of which need approval. They are made on the page of their agent.
 
-import { t } from '../../lib/i18n.js';
-import { html } from '../../lib/ui.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { html } from '../../../browser/lib/ui.js';
 import { Page } from '../../components/page.js';
 import { Empty } from '../../components/state.js';
 import { agentLink } from '../agents/money-words.js';

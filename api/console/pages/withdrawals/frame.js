@@ -1,11 +1,11 @@
 // What the pages of withdrawals share: their tabs, and the guard that stops payouts after a restore.
 
 import { send, useResource } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { session } from '../../lib/session.js';
-import { html, useState } from '../../lib/ui.js';
+import { html, useState } from '../../../browser/lib/ui.js';
 import { FormDialog } from '../../components/dialog-form.js';
-import { Check, Text } from '../../components/fields.js';
+import { Check, Text } from '../../../browser/components/fields.js';
 import { Tabs } from '../../components/page.js';
 import { Banner } from '../../components/state.js';
 

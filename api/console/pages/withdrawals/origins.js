@@ -1,20 +1,20 @@
 // Doubts about the money of a withdrawal: open cases that may take it back, and buyers whom the shop has assigned.
 
 import { useResource } from '../../lib/api.js';
-import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
+import { t } from '../../../browser/lib/i18n.js';
+import { href } from '../../../browser/lib/router.js';
 import { may } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
+import { html } from '../../../browser/lib/ui.js';
 import { Card } from '../../components/page.js';
 import { MoneyRow } from '../../components/payments.js';
 import { caseStatuses, pageOfCase } from '../aftersales/words.js';
 
-/** @typedef {import('../../types').Withdrawal} Withdrawal */
+/** @typedef {import('../../../browser/types').Withdrawal} Withdrawal */
 
 /** Number of rows of a card, those with the largest commissions. */
 const ROWS_MAX = 10;
 
-/** @template {{ commission: import('../../types').Money }} T @param {T[]} rows */
+/** @template {{ commission: import('../../../browser/types').Money }} T @param {T[]} rows */
 const largest = rows => [...rows].sort((a, b) => b.commission.amount - a.commission.amount).slice(0, ROWS_MAX);
 
 /** @param {{ of: NonNullable<Withdrawal['assigned_buyers']>[number] }} props */

@@ -1,14 +1,14 @@
 // The steps that staff can take with a withdrawal.
 
-import { money } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
+import { money } from '../../../browser/lib/format.js';
+import { t } from '../../../browser/lib/i18n.js';
 import { session } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
-import { Text } from '../../components/fields.js';
+import { html } from '../../../browser/lib/ui.js';
+import { Text } from '../../../browser/components/fields.js';
 import { Banner } from '../../components/state.js';
 import { isStuck } from '../agents/money-words.js';
 
-/** @typedef {import('../../types').Withdrawal} Withdrawal */
+/** @typedef {import('../../../browser/types').Withdrawal} Withdrawal */
 /** @typedef {import('../../components/form.js').Binder} Binder */
 
 /** @param {{ of: Withdrawal }} props */

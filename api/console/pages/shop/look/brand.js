@@ -1,10 +1,10 @@
 // Presets, colours, type and shapes.
 
 import { useResource } from '../../../lib/api.js';
-import { t } from '../../../lib/i18n.js';
-import { html, useEffect, useState } from '../../../lib/ui.js';
-import { Tool } from '../../../components/basic.js';
-import { Check, Field, Segments } from '../../../components/fields.js';
+import { t } from '../../../../browser/lib/i18n.js';
+import { html, useEffect, useState } from '../../../../browser/lib/ui.js';
+import { Tool } from '../../../../browser/components/basic.js';
+import { Check, Field, Segments } from '../../../../browser/components/fields.js';
 import { Group } from '../../../components/inputs.js';
 import { Banner } from '../../../components/state.js';
 import { PATH } from './editor.js';

@@ -1,9 +1,9 @@
 // The draft of the look. The server checks it, and makes a page of the shop with it, while it is typed.
 
 import { calculate, get, Problem, send, useResource } from '../../../lib/api.js';
-import { loadArea, shopLanguages, t } from '../../../lib/i18n.js';
+import { loadArea, shopLanguages, t } from '../../../../browser/lib/i18n.js';
 import { may } from '../../../lib/session.js';
-import { useEffect, useMemo, useState } from '../../../lib/ui.js';
+import { useEffect, useMemo, useState } from '../../../../browser/lib/ui.js';
 import { tidy, useEditor } from '../../../components/edit.js';
 import { merged } from './merge.js';
 import { describe, labels } from './words.js';

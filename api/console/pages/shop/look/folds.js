@@ -1,8 +1,8 @@
 // Parts of a long form, of which one is open at a time.
 
-import { t } from '../../../lib/i18n.js';
-import { html, useRef } from '../../../lib/ui.js';
-import { Icon, Tool } from '../../../components/basic.js';
+import { t } from '../../../../browser/lib/i18n.js';
+import { html, useRef } from '../../../../browser/lib/ui.js';
+import { Icon, Tool } from '../../../../browser/components/basic.js';
 
 /**
  * `isWrong` marks a part that contains an error. `end` stands beside the title.

@@ -1,11 +1,11 @@
 // The page of an editor of the look: its form, and the shop beside it.
 
 import { useResource } from '../../../lib/api.js';
-import { shopLanguages, t } from '../../../lib/i18n.js';
+import { shopLanguages, t } from '../../../../browser/lib/i18n.js';
 import { may } from '../../../lib/session.js';
-import { html, useEffect, useLayoutEffect, useRef, useState } from '../../../lib/ui.js';
-import { Icon } from '../../../components/basic.js';
-import { Segments, Select } from '../../../components/fields.js';
+import { html, useEffect, useLayoutEffect, useRef, useState } from '../../../../browser/lib/ui.js';
+import { Icon } from '../../../../browser/components/basic.js';
+import { Segments, Select } from '../../../../browser/components/fields.js';
 import { Page, UnloadedCard } from '../../../components/page.js';
 import { Banner, Loading, Reason } from '../../../components/state.js';
 import { PATH } from './editor.js';

@@ -2,10 +2,10 @@
 
 import { useList } from '../../../lib/api.js';
 import { SECTIONS_MAX, TILES_MAX } from '../../../lib/declarations.js';
-import { t } from '../../../lib/i18n.js';
-import { html } from '../../../lib/ui.js';
-import { Icon, Tool } from '../../../components/basic.js';
-import { Stepper, Text } from '../../../components/fields.js';
+import { t } from '../../../../browser/lib/i18n.js';
+import { html } from '../../../../browser/lib/ui.js';
+import { Icon, Tool } from '../../../../browser/components/basic.js';
+import { Stepper, Text } from '../../../../browser/components/fields.js';
 import { Group, Optional } from '../../../components/inputs.js';
 import { MarkdownField } from '../../../components/markdown.js';
 import { Item, Menu } from '../../../components/overlay.js';

@@ -1,11 +1,11 @@
 // The targets of links: how they are chosen, and whether buyers can open them.
 
 import { useList, useResource } from '../../../lib/api.js';
-import { t } from '../../../lib/i18n.js';
-import { html, useEffect, useState } from '../../../lib/ui.js';
-import { Badge, Icon, Tool } from '../../../components/basic.js';
-import { Dialog } from '../../../components/dialog.js';
-import { Text } from '../../../components/fields.js';
+import { t } from '../../../../browser/lib/i18n.js';
+import { html, useEffect, useState } from '../../../../browser/lib/ui.js';
+import { Badge, Icon, Tool } from '../../../../browser/components/basic.js';
+import { Dialog } from '../../../../browser/components/dialog.js';
+import { Text } from '../../../../browser/components/fields.js';
 import { AddButton, Group } from '../../../components/inputs.js';
 import { Item } from '../../../components/overlay.js';
 import { previewOf } from './editor.js';

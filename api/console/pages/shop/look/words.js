@@ -1,6 +1,6 @@
 // The names of the look's fields and choices.
 
-import { t, textIn } from '../../../lib/i18n.js';
+import { t, textIn } from '../../../../browser/lib/i18n.js';
 
 /** @returns {Record<string, string>} */
 export const labels = () => ({
