@@ -1,3 +1,3 @@
-// The storefront's QR code is the console's.
+// The storefront's QR code is the shared one.
 
 export { QrCode } from '../../browser/components/qr-code.js';
