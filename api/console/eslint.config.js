@@ -12,4 +12,9 @@ export default [
   // Tests contain functions that run in the browser.
   { files: ['**/*.js', 'console/tests/*.mjs'], languageOptions: { globals: globals.browser } },
   { files: ['**/*.mjs'], languageOptions: { globals: globals.node } },
+  // A mini program runs these too.
+  {
+    files: ['browser/lib/text-forms.js'],
+    rules: { 'no-restricted-globals': ['error', 'Intl', ...Object.keys(globals.browser)] },
+  },
 ];

@@ -26,6 +26,7 @@ const MODULES: &[&str] = &[
     "lib/photos.js",
     "lib/regions.js",
     "lib/socket.js",
+    "lib/text-forms.js",
     "lib/ui.js",
     "vendor/chinese-areas.js",
     "vendor/htm.js",

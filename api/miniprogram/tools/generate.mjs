@@ -1,4 +1,4 @@
-// Writes the sources that come from elsewhere: the API's types, icons, the Chinese texts, and China's districts.
+// Writes the sources that come from elsewhere: the API's types, shared code, icons, the Chinese texts, and China's districts.
 
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
@@ -53,5 +53,6 @@ write('src/generated/icons.css', iconRules().join('\n'));
 write('src/generated/texts.ts', textsModule());
 // A package can contain only files below its own folder.
 write('src/generated/money.ts', read('../sdk/src/money.ts').replace('./api.js', '@sdk'));
+write('src/generated/text-forms.js', read('../browser/lib/text-forms.js'));
 const levels = [areaList.province_list, areaList.city_list, areaList.county_list];
 write('src/buy/generated/areas.ts', `export const AREAS: Record<string, string>[] = ${JSON.stringify(levels)};`);

@@ -1,5 +1,6 @@
 // The texts of the buyer's language, from the area `mini-program` of `api/texts`. The English text is the key.
 
+import { filledText } from '@/generated/text-forms';
 import { CHINESE } from '@/generated/texts';
 import { stored } from './stored';
 
@@ -19,22 +20,11 @@ export const languageTag = (): string => catalogue().tag;
 export const isChinese = (): boolean => languageTag().startsWith('zh');
 export const formats = (): Catalogue['formats'] => catalogue().formats;
 
-function categoryOf(n: number): string {
-  const { plurals } = catalogue();
-  const listed = n < 200 ? n : 100 + (n % 100);
-  return Object.keys(plurals).find(category => plurals[category].includes(listed)) ?? 'other';
-}
-
 /** Follows the language only where it is called again: in a template, a `computed` or a function. */
 export function t(key: string, values: Record<string, unknown> = {}): string {
   // A package can be older than the shop, which may have reworded a key.
-  const text = catalogue().texts[key] ?? (isChinese() ? CHINESE.texts[key] : key) ?? key;
-  const n = Number(values.n);
-  const form =
-    typeof text === 'string'
-      ? (text.split('|')[n === 1 ? 0 : 1] ?? text)
-      : (text[categoryOf(n)] ?? text.other ?? text.many ?? Object.values(text)[0]);
-  return form.replace(/\{(\w+)\}/g, (whole, name) => (name in values ? String(values[name] ?? '') : whole));
+  const text = catalogue().texts[key] ?? (isChinese() ? CHINESE.texts[key] : undefined);
+  return filledText(key, text, values, catalogue().plurals, value => String(value ?? ''));
 }
 
 /** Returns a label with its value. */
