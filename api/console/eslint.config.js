@@ -14,7 +14,7 @@ export default [
   { files: ['**/*.mjs'], languageOptions: { globals: globals.node } },
   // A mini program runs these too.
   {
-    files: ['browser/lib/text-forms.js'],
+    files: ['browser/lib/address-layout.js', 'browser/lib/text-forms.js'],
     rules: { 'no-restricted-globals': ['error', 'Intl', ...Object.keys(globals.browser)] },
   },
 ];

@@ -18,7 +18,7 @@ mkdir -p "$tools"
 work=$(mktemp -d -p "$tools")
 trap 'rm -rf "$work"' EXIT
 tar -C "$root" -c --exclude=node_modules --exclude=dist --exclude=shop.json \
-    api/{miniprogram,browser,sdk,record,texts} node/src/demo/pictures | tar -C "$work" -x
+    api/{miniprogram,browser,sdk,record,texts} actors/domain/data node/src/demo/pictures | tar -C "$work" -x
 cd "$work/api/miniprogram"
 
 # Installing takes longer than all lints, so the packages are kept until the lock file changes.

@@ -16,6 +16,7 @@ const MODULES: &[&str] = &[
     "components/qr-code.js",
     "components/timeline.js",
     "components/toast.js",
+    "lib/address-layout.js",
     "lib/browser.js",
     "lib/email.js",
     "lib/field-text.js",

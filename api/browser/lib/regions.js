@@ -1,6 +1,7 @@
 // Countries (ISO 3166-1) and their regions (ISO 3166-2). Browsers know the names of countries, but not of regions.
 
 import data from '../vendor/countries.js';
+import { formatIn, laidOut, regionIn } from './address-layout.js';
 import { isAtHome, lang } from './i18n.js';
 
 const COUNTRIES = data.countries;
@@ -11,11 +12,9 @@ const LISTED_APART = ['CN-71', 'CN-91', 'CN-92'];
 const CHINESE_CODES =
   'BJ11 TJ12 HE13 SX14 NM15 LN21 JL22 HL23 SH31 JS32 ZJ33 AH34 FJ35 JX36 SD37 HA41 HB42 ' +
   'HN43 GD44 GX45 HI46 CQ50 SC51 GZ52 YN53 XZ54 SN61 GS62 QH63 NX64 XJ65 TW71 HK91 MO92';
-/** The format of a territory that only the shop's rules know. @type {(typeof COUNTRIES)[string]} */
-const OTHER_FORMAT = { fields: 'Z', layout: '%1\n%2\n%D\n%Z %C %S' };
 
-/** The fields are described in `actors/domain/src/country.rs`. @param {string} country */
-export const formatOf = country => COUNTRIES[{ UK: 'GB', EL: 'GR' }[country] ?? country] ?? OTHER_FORMAT;
+/** @param {string} country */
+export const formatOf = country => formatIn(COUNTRIES, country);
 
 /** @typedef {[code: string, name: string]} NamedPlace */
 
@@ -50,9 +49,7 @@ export function listedCode(code) {
 
 /** @param {string} code */
 function regionName(code, isLocal = isAtHome(code.slice(0, 2))) {
-  const listed = listedCode(code).slice(3);
-  const [, latin = code, local = latin] = COUNTRIES[code.slice(0, 2)]?.regions?.find(([one]) => one === listed) ?? [];
-  return isLocal ? local : latin;
+  return regionIn(formatOf(code.slice(0, 2)), listedCode(code), isLocal);
 }
 
 /** Returns the name of a country or region, or its code if the name is unknown. @param {string} code */
@@ -63,26 +60,8 @@ export const placeName = code =>
  * Returns an address on one line and in the order of its country, without its recipient.
  * @param {Partial<import('../types').Address>} address
  */
-export function addressText({ company = '', country = '', region, city = '', district, line1 = '', line2, postal_code }) {
+export function addressText(address) {
+  const { country = '' } = address;
   const isChinese = country === 'CN' && isAtHome(country);
-  const isLocal = isChinese || /(?!\p{Script=Latin})\p{L}/u.test(city + line1);
-  const format = formatOf(country);
-  const layout = (!isLocal && format.latin_layout) || format.layout;
-  const name = region && regionName(region, isLocal);
-  const area = format.abbreviates ? region?.slice(3) : name;
-  // Shanghai is a region too, and the layouts of city states contain the city.
-  const isRepeated = city === area || (city.length > 2 && layout.includes(city.toUpperCase()));
-  /** @type {Record<string, string | null | undefined>} */
-  const values = { 1: line1, 2: line2, D: district, C: isRepeated ? '' : city, S: area, Z: postal_code };
-  if (isChinese)
-    return [placeName(country), area, values.C, district, line1, line2, company, postal_code].filter(Boolean).join(' ');
-  const lines = layout.split('\n').map(line => {
-    const [start, ...parts] = line.split('%');
-    const given = parts.filter(part => values[part[0]]);
-    return start + given.map((part, at) => values[part[0]] + (at < given.length - 1 ? part.slice(1) : '')).join('');
-  });
-  return [company, ...lines, placeName(country)]
-    .map(line => line.trim())
-    .filter(Boolean)
-    .join(', ');
+  return laidOut(address, { format: formatOf(country), countryName: placeName(country), regionName, isChinese });
 }

@@ -35,12 +35,22 @@ test('a buyer adds the postal code that a new zone needs, and pays the fee of th
   assert.equal(orders[0].totals.grand_total.amount, 5_300);
 });
 
-test('an address abroad has its postal code and country', async t => {
+test('an address abroad is in the order of its country', async t => {
   const phone = await newPhone(t);
   await phone.signIn();
   const place = { country: 'DE', region: null, district: '', city: 'Berlin', line1: 'Unter den Linden 1', postal_code: '10117' };
   await phone.api('POST', '/me/addresses', { address: { ...ADDRESS, ...place, phone: '+49 30 123456' } });
+  const tokyo = {
+    country: 'JP',
+    region: 'JP-13',
+    district: '',
+    city: 'Chiyoda',
+    line1: '1-1 Marunouchi',
+    postal_code: '100-0005',
+  };
+  await phone.api('POST', '/me/addresses', { address: { ...ADDRESS, ...tokyo, phone: '+81 3 1234 5678' } });
 
   await phone.open('/buy/addresses');
-  await lookAt(phone, 'Unter den Linden 1, 10117, Berlin, DE', 'address-abroad');
+  await phone.see('1-1 Marunouchi, Chiyoda, Tokyo, 100-0005, JP');
+  await lookAt(phone, 'Unter den Linden 1, 10117 Berlin, DE', 'address-abroad');
 });

@@ -1,4 +1,5 @@
-// Writes the sources that come from elsewhere: the API's types, shared code, icons, the Chinese texts, and China's districts.
+// Writes the sources that come from elsewhere: the API's types, shared code, icons, the Chinese texts, the formats
+// of addresses, and China's districts.
 
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
@@ -48,11 +49,25 @@ export const TITLES: Record<string, string> = ${JSON.stringify(titles)};
 export const TABS = ${JSON.stringify(tabBar.list)};`;
 }
 
+/** Returns the part of the countries' data that writes an address, with the credits that its licences require. */
+function countriesModule() {
+  const { credits, countries } = JSON.parse(read('../../actors/domain/data/countries.json'));
+  const formats = Object.entries(countries).map(([code, { layout, latin_layout, abbreviates, regions }]) => [
+    code,
+    { layout, latin_layout, abbreviates, regions: abbreviates ? undefined : regions },
+  ]);
+  return `import type { AddressFormat } from './address-layout';
+export const COUNTRIES: { credits: string[]; formats: Record<string, AddressFormat> } =
+  ${JSON.stringify({ credits, formats: Object.fromEntries(formats) })};`;
+}
+
 execFileSync(process.execPath, [join(root, '../sdk/generate.mjs')]);
 write('src/generated/icons.css', iconRules().join('\n'));
 write('src/generated/texts.ts', textsModule());
+write('src/generated/countries.ts', countriesModule());
 // A package can contain only files below its own folder.
 write('src/generated/money.ts', read('../sdk/src/money.ts').replace('./api.js', '@sdk'));
 write('src/generated/text-forms.js', read('../browser/lib/text-forms.js'));
+write('src/generated/address-layout.js', read('../browser/lib/address-layout.js').replace('../types', '@sdk'));
 const levels = [areaList.province_list, areaList.city_list, areaList.county_list];
 write('src/buy/generated/areas.ts', `export const AREAS: Record<string, string>[] = ${JSON.stringify(levels)};`);

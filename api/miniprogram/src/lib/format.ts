@@ -1,6 +1,8 @@
 // Money, times and addresses as text. Mini programs on Android have no `Intl`.
 
 import type { Address, Money } from '@sdk';
+import { formatIn, laidOut, regionIn } from '@/generated/address-layout';
+import { COUNTRIES } from '@/generated/countries';
 import { minorDigits } from '@/generated/money';
 import { formats, isChinese } from './texts';
 
@@ -61,14 +63,14 @@ export const provinceName = (region?: string | null): string =>
 
 export const regionOf = (province: string): string => `CN-${PROVINCES.find(row => row[2] === province)?.[0]}`;
 
-/** A municipality is both province and city, and is named once. Addresses abroad come from the storefront. */
+/** Addresses abroad come from the storefront. Without `Intl`, their country has only its code. */
 export function addressText(address: Partial<Address>): string {
-  const { country, region, city, district, line1, line2, company, postal_code } = address;
-  if (country && country !== 'CN')
-    return [company, line1, line2, district, postal_code, city, region ?? country].filter(Boolean).join(', ');
+  const country = address.country || 'CN';
+  const format = formatIn(COUNTRIES.formats, country);
+  if (country === 'CN') return laidOut(address, { format, countryName: '', regionName: provinceName, isChinese: true });
 
-  const parts = new Set([provinceName(region), city, district, line1, line2, company, postal_code]);
-  return Array.from(parts).filter(Boolean).join(' ');
+  const regionName = (code: string, isLocal: boolean) => regionIn(format, code, isLocal);
+  return laidOut(address, { format, countryName: country, regionName, isChinese: false });
 }
 
 /** The address of the `picture` of a line. */
