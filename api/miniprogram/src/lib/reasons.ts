@@ -14,6 +14,8 @@ export type Reason = {
   translations?: Record<string, string>;
 };
 
+const notDeliverable = (): string => t('We cannot deliver to this address.');
+
 const texts = (): Record<string, string> => ({
   PRICE_CHANGED: t('The price has changed. Please check the new total.'),
   QUOTE_STALE: t('Your cart has changed. Please check it and try again.'),
@@ -23,7 +25,7 @@ const texts = (): Record<string, string> => ({
   PRESALE_MIXED: t('Presale items must be ordered separately.'),
   CURRENCY_MISMATCH: t('Items in different currencies must be ordered separately.'),
   SKU_NOT_SELLABLE: t('This product is no longer sold.'),
-  NOT_DELIVERABLE: t('We cannot deliver to this address.'),
+  NOT_DELIVERABLE: notDeliverable(),
   RATES_UNAVAILABLE: t('Delivery costs are unavailable. Please try again later.'),
   FIELD_INVALID: t('Some details are missing or not valid.'),
   INSUFFICIENT_BALANCE: t('Your wallet balance is too low. Please pay another way.'),
@@ -79,8 +81,8 @@ const inputTexts = (): Record<string, string> => ({
   phone: t('Please check the mobile number.'),
   email: t('Please check the e-mail address.'),
   line1: t('Please check the street address.'),
-  country: t('We cannot deliver to this address.'),
-  region: t('We cannot deliver to this address.'),
+  country: notDeliverable(),
+  region: notDeliverable(),
   postal_code: t('Please check the postal code.'),
   tax_no: t('Please check the taxpayer number.'),
   bank_account: t('Please check the bank account number.'),
