@@ -3,11 +3,7 @@
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
-    response::{
-        problem::{ApiResult, Success},
-        reply::Reply,
-        time::Time,
-    },
+    response::{problem::ApiResult, time::Time, typed::Json},
 };
 use agora_domain::people::Permission;
 use schemars::JsonSchema;
@@ -28,7 +24,6 @@ pub fn endpoint() -> Endpoint {
     Endpoint::get("/api/v2/cluster/objectives", Access::Admin, "getObjectives", show)
         .needs(Permission::ClusterRead)
         .about("Returns the objectives of the cluster's services with their budgets for the last 30 days.")
-        .returns::<Objectives>()
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -105,7 +100,7 @@ pub fn budgets(board: &ServiceBoard, service: ShopService, maintenance: &PeriodS
     })
 }
 
-async fn show(call: Call) -> ApiResult<Reply> {
+async fn show(call: Call) -> ApiResult<Json<Objectives>> {
     jobs::exchange(&call.api).await;
     let maintenance = maintenance_periods(&call.api);
     let board = ServiceBoard::of(&call.api).lock();
@@ -123,5 +118,5 @@ async fn show(call: Call) -> ApiResult<Reply> {
         reliability: Reliability::of(&board, &maintenance),
         deployments: board.history.releases.deployments(),
     };
-    Ok(Reply::json(Success::Ok, &body))
+    Ok(Json::new(&body))
 }

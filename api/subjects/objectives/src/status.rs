@@ -6,9 +6,9 @@ use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint, maintenance::PublicWindow},
     response::{
-        problem::{ApiResult, Success},
-        reply::Reply,
+        problem::ApiResult,
         time::{ShopZone, Time},
+        typed::Json,
     },
     shared::settings::settings_in,
     state::ApiState,
@@ -35,7 +35,6 @@ pub(crate) const PUBLIC_OUTAGE_MS_MIN: i64 = 10_000;
 pub(crate) fn endpoint() -> Endpoint {
     Endpoint::get("/api/v2/status", Access::Public, "getPublicStatus", show)
         .about("Returns the state of the shop's services, their last 30 days, and maintenance. Also during an outage.")
-        .returns::<PublicStatusView>()
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -169,7 +168,7 @@ struct StatusMaintenance {
     notice: PublicWindow,
 }
 
-async fn show(call: Call) -> ApiResult<Reply> {
+async fn show(call: Call) -> ApiResult<Json<PublicStatusView>> {
     let shop = &call.api.shop;
     let time_zone = shop.read_local().ok().and_then(|rows| settings_in(&rows, shop).ok()?.time_zone);
     let (status, now_ms) = (PublicStatus::read(&call.api, time_zone.as_deref()), shop.wall_ms());
@@ -179,5 +178,5 @@ async fn show(call: Call) -> ApiResult<Reply> {
         StatusMaintenance { status: phase, notice: window.into() }
     };
     let body = PublicStatusView { maintenance: status.maintenance.iter().map(public).collect(), status };
-    Ok(Reply::json(Success::Ok, &body).with_header(CACHE_CONTROL, "public, max-age=5"))
+    Ok(Json::new(&body).with_header(CACHE_CONTROL, "public, max-age=5"))
 }
