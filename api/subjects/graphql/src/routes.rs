@@ -4,13 +4,14 @@ use std::sync::Arc;
 
 use agora_api_base::{
     access::{auth::Access, permissions::OpenTo},
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, SentBody},
     long_work::WorkTurn,
-    request::{body, headers::Reading, parameters, query::Query},
+    request::{headers::Reading, parameters, query::Query},
     response::{
         problem::{ApiResult, Code, FieldError, Problem},
         reply::Reply,
         schema::{about, string},
+        typed::Json,
     },
 };
 use agora_domain::{json_reader::from_json, people::Permission};
@@ -37,19 +38,20 @@ const READERS: [Permission; 4] =
 pub fn endpoints(rest: RestApi) -> Vec<Endpoint> {
     let for_readers = |endpoint: Endpoint| {
         let endpoint = endpoint.requires(Access::Visitor).needs(Permission::OrdersRead).or_needs(&READERS);
-        endpoint.open_to(OpenTo::AlsoGuestTokens).for_one_account().returns::<GraphResponse>()
+        endpoint.open_to(OpenTo::AlsoGuestTokens).for_one_account()
     };
+    let in_body = move |call: Call, sent: SentBody<GraphRequest>| post(call, sent, rest);
+    let open_socket = move |call: Call| socket::open(call, rest);
     vec![
-        for_readers(Endpoint::act(Method::POST, PATH, "queryGraphql", move |call| post(call, rest)))
-            .about("Runs a GraphQL query. Each field needs the permission of its REST endpoint.")
-            .body::<GraphRequest>(),
-        for_readers(Endpoint::get(PATH, Access::Visitor, "queryGraphqlInUrl", move |call| get(call, rest)))
+        for_readers(Endpoint::act(Method::POST, PATH, "queryGraphql", in_body))
+            .about("Runs a GraphQL query. Each field needs the permission of its REST endpoint."),
+        for_readers(Endpoint::get(PATH, Access::Visitor, "queryGraphqlInUrl", move |call: Call| get(call, rest)))
             .about("Runs a GraphQL query that is in the URL.")
             .reads(&["query", "operationName", "variables", "extensions"])
             .describes(parameter),
-        Endpoint::get("/api/v2/graphql/schema", Access::Public, "getGraphqlSchema", move |_| sdl(rest))
+        Endpoint::get("/api/v2/graphql/schema", Access::Public, "getGraphqlSchema", move |_: Call| sdl(rest))
             .about("Returns the GraphQL schema in the schema definition language."),
-        Endpoint::get("/api/v2/ws/graphql", Access::SignIn, "openGraphqlSocket", move |call| socket::open(call, rest))
+        Endpoint::get("/api/v2/ws/graphql", Access::SignIn, "openGraphqlSocket", open_socket)
             .about("Opens a WebSocket for GraphQL subscriptions, with the protocol `graphql-transport-ws`.")
             .reads(&["ticket"])
             .describes(parameter)
@@ -72,14 +74,13 @@ async fn sdl(rest: RestApi) -> ApiResult<Reply> {
     Ok(Reply::text(ShopGraph::get(rest).await?.sdl.clone(), "text/plain; charset=utf-8"))
 }
 
-async fn post(mut call: Call, rest: RestApi) -> ApiResult<Reply> {
-    let bytes = call.body().await?;
+async fn post(call: Call, sent: SentBody<GraphRequest>, rest: RestApi) -> ApiResult<Json<GraphResponse>> {
     let turn = WorkTurn::wait(&call.api, call.network).await?;
-    let request = turn.run(move || body::parse::<GraphRequest>(&bytes)).await??;
+    let request = turn.run(move || sent.parse()).await??;
     answer(&Arc::new(call), rest, request).await
 }
 
-async fn get(call: Call, rest: RestApi) -> ApiResult<Reply> {
+async fn get(call: Call, rest: RestApi) -> ApiResult<Json<GraphResponse>> {
     let query = call.query()?;
     let missing = || Problem::invalid(FieldError::parameter("query", "REQUIRED", "add the GraphQL document as query"));
     let request = GraphRequest {
@@ -95,7 +96,7 @@ fn json_object(query: &Query<'_>, name: &'static str) -> ApiResult<Option<Map<St
     Ok(query.read_given(name, "a JSON object", |text| from_json(text).ok())?.flatten())
 }
 
-async fn answer(call: &Arc<Call>, rest: RestApi, request: GraphRequest) -> ApiResult<Reply> {
+async fn answer(call: &Arc<Call>, rest: RestApi, request: GraphRequest) -> ApiResult<Json<GraphResponse>> {
     let (graph, content_type) = (ShopGraph::get(rest).await?, content_type(&call.headers));
     let errors = match prepare(graph, call, request).await? {
         Ok(plan) if plan.root == QUERY => {
@@ -105,14 +106,15 @@ async fn answer(call: &Arc<Call>, rest: RestApi, request: GraphRequest) -> ApiRe
             let (result, index) =
                 execute(graph, call, &plan, json!({}), view, &mut GraphBudget::new(bytes_max)).await?;
             let response = result.unwrap_or_else(|problem| aborted(call, &problem));
-            return Ok(Reply::text(response, content_type).read(index, staleness));
+            return Ok(Json::unchecked(Reply::text(response, content_type)).read_at(index, staleness));
         }
         Ok(_) => vec![error_of(call, &invalid("a subscription needs a socket: open /api/v2/ws/graphql"))],
         Err(errors) => errors,
     };
     // Clients of plain JSON cannot tell a GraphQL response with another status from that of a proxy.
     let status = (content_type == GRAPHQL_JSON).then_some(Code::ValidationFailed);
-    Ok(Reply::text(json!(GraphResponse { errors, data: None }).to_string(), content_type).failed_with(status))
+    let response = json!(GraphResponse { errors, data: None }).to_string();
+    Ok(Json::unchecked(Reply::text(response, content_type).failed_with(status)))
 }
 
 /// Returns the newer media type if the client names it, and does not prefer plain JSON.
