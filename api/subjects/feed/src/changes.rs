@@ -18,9 +18,9 @@ use agora_api_base::{
     endpoint::{Call, Endpoint},
     request::{headers::Reading, parameters},
     response::{
-        problem::{ApiResult, Success},
-        reply::Reply,
+        problem::ApiResult,
         schema::{self, about, count, whole},
+        typed::Json,
     },
     shared::actor_view::actor_schema,
 };
@@ -43,8 +43,7 @@ pub fn endpoints() -> Vec<Endpoint> {
                  continue from `next_after`. With `Accept: text/event-stream`, they are sent as Server-Sent Events.",
             )
             .reads(&["after", "limit", "wait", "types", "type", "actor", "readable_only", "lineage"])
-            .describes(parameter)
-            .returns::<ChangesView>(),
+            .describes(parameter),
     ]
 }
 
@@ -78,9 +77,9 @@ fn parameter(name: &str) -> Option<Value> {
     })
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
+async fn list(call: Call) -> ApiResult<Json<ChangesView>> {
     if crate::live::wants_stream(&call.headers) {
-        return crate::live::stream(call).await;
+        return crate::live::stream(call).await.map(Json::unchecked);
     }
     let mut wanted = wanted(&call)?;
     let lineage = lineage(&call, &wanted)?;
@@ -99,7 +98,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
         let body = page(&api, &view, lineage, &mut wanted).await?;
         let has_something = !body.data.is_empty() || body.next_after < body.head_index;
         if has_something || wanted.has_read_enough() || Instant::now() >= until {
-            return Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()));
+            return Ok(Json::new(&body).read(&view));
         }
         drop(view);
         tokio::select! {

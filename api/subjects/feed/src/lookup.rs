@@ -7,9 +7,9 @@ use agora_api_base::{
     request::{cursor::Cursor, headers::Reading, parameters},
     response::{
         page::PageView,
-        problem::{ApiResult, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Problem},
         schema::{about, hex, string},
+        typed::Json,
     },
     shared::actor_view::actor_schema,
 };
@@ -34,13 +34,11 @@ pub fn endpoints() -> Vec<Endpoint> {
                  receive all events in order, use `/changes`.",
             )
             .reads(&PARAMETERS)
-            .describes(parameter)
-            .returns::<PageView<EventView>>(),
+            .describes(parameter),
         Endpoint::get("/api/v2/events/{event_id}", Access::Shop, "getEvent", show)
             .needs(Permission::ChangesRead)
             .about("Returns an event.")
-            .describes(parameter)
-            .returns::<EventView>(),
+            .describes(parameter),
     ]
 }
 
@@ -56,13 +54,13 @@ fn parameter(name: &str) -> Option<Value> {
     })
 }
 
-async fn show(call: Call) -> ApiResult<Reply> {
+async fn show(call: Call) -> ApiResult<Json<EventView>> {
     let id = call.param("event_id");
     let missing = || Problem::not_found("event", id);
     let EventId { index, sub } = EventId::parse(id).ok_or_else(missing)?;
     let rows = call.view(Reading::One).await?;
     let item = event_at(&rows, index, sub)?.ok_or_else(missing)?;
-    Ok(Reply::json(Success::Ok, &event(&item, call.caller)).read(rows.index(), rows.staleness()))
+    Ok(Json::new(&event(&item, call.caller)).read(&rows))
 }
 
 /// Whether a client must not learn that an object exists. The id of a coupon follows from its code.
@@ -70,7 +68,7 @@ fn is_hidden(call: &Call, rows: &ReadView, id: Uid) -> ApiResult<bool> {
     Ok(!call.may(Coupon::KIND.read_permission) && rows.document::<Coupon>(id.into())?.is_some())
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
+async fn list(call: Call) -> ApiResult<Json<PageView<EventView>>> {
     let query = call.query()?;
     let (limit, types, actor) = (query.limit()?, types(&query)?, query.actor()?);
     let object = query.read_given("object", "an id such as sku_01…, or an order number", object_id)?;
@@ -82,7 +80,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
     let continued = cursor.map_or((u64::MAX, 0), |cursor| ((cursor.after >> 32) as u64, cursor.after as u32));
     let until = continued.min((last_index, u32::MAX));
     // A page may take tens of milliseconds.
-    let read = spawn_blocking(move || -> ApiResult<Reply> {
+    let read = spawn_blocking(move || {
         let mut body: PageView<EventView> =
             PageView { data: Vec::new(), has_more: false, next_cursor: None, as_of_index: rows.index() };
         if !object.map_or(Ok(false), |id| is_hidden(&call, &rows, id))? {
@@ -99,7 +97,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
                 call.api.cursors.seal(&name, next)
             });
         }
-        Ok(Reply::json(Success::Ok, &body).read(rows.index(), rows.staleness()))
+        Ok(Json::new(&body).read(&rows))
     });
     read.await.map_err(Problem::storage)?
 }

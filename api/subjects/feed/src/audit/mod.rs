@@ -22,10 +22,10 @@ use agora_api_base::{
     request::{cursor::Cursor, headers::Reading, parameters, query::Query},
     response::{
         page::PageView,
-        problem::{ApiResult, FieldError, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, FieldError, Problem},
         text::{Text, Trace},
         time::{ShopZone, Time},
+        typed::Json,
     },
     shared::{
         actor_view::{ActorNames, ActorView, actor_schema},
@@ -54,8 +54,7 @@ pub fn endpoints() -> Vec<Endpoint> {
                  it lists what staff and programs did. A page may be short before the end: follow `next_cursor`.",
             )
             .reads(&["actor", "object", "topic_in", "created_gte", "created_lt", "created_lte", "limit", "cursor"])
-            .describes(parameter)
-            .returns::<AuditPageView>(),
+            .describes(parameter),
     ]
 }
 
@@ -174,7 +173,7 @@ fn describe(
     })
 }
 
-async fn records(call: Call) -> ApiResult<Reply> {
+async fn records(call: Call) -> ApiResult<Json<AuditPageView>> {
     let query = call.query()?;
     let (limit, filter) = (query.limit()?, filter(&query)?);
     let name = format!("audit {:?}", ["actor", "object", "topic_in"].map(|name| query.given(name)));
@@ -192,7 +191,7 @@ async fn records(call: Call) -> ApiResult<Reply> {
         let next = Cursor { after: u128::from(next.0) << 32 | u128::from(next.1), index: rows.index() };
         let next_cursor = page.more.then(|| call.api.cursors.seal(&name, next));
         let page = PageView { data: data?, has_more: page.more, next_cursor, as_of_index: rows.index() };
-        Ok(Reply::json(Success::Ok, &AuditPageView { page }).read(rows.index(), rows.staleness()))
+        Ok(Json::new(&AuditPageView { page }).read(&rows))
     });
     read.await.map_err(Problem::storage)?
 }

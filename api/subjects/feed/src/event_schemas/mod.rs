@@ -14,6 +14,7 @@ use agora_api_base::{
         problem::{ApiResult, Code, Problem},
         reply::Reply,
         schema::about,
+        typed::Json,
     },
 };
 use schemars::JsonSchema;
@@ -28,13 +29,11 @@ const LIST_PATH: &str = "/api/v2/schemas/events";
 pub(crate) fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get(LIST_PATH, Access::Public, "listEventTypes", list_types)
-            .about("Lists all event types, with the addresses of their schemas.")
-            .returns::<EventTypesView>(),
+            .about("Lists all event types, with the addresses of their schemas."),
         Endpoint::get("/api/v2/schemas/events/{type}/{version}", Access::Public, "getEventSchema", show)
             .about("Returns the JSON Schema of the `data` of an event type.")
             .describes(parameter)
-            .may_fail_with(&[Code::NotFound])
-            .returns::<EventSchemaView>(),
+            .may_fail_with(&[Code::NotFound]),
     ]
 }
 
@@ -76,10 +75,10 @@ pub struct EventTypesView {
 #[schemars(rename = "EventSchema", extend("type" = "object", "additionalProperties" = true))]
 struct EventSchemaView(String);
 
-async fn list_types(_: Call) -> ApiResult<Reply> {
+async fn list_types(_: Call) -> ApiResult<Json<EventTypesView>> {
     static TEXT: OnceLock<String> = OnceLock::new();
     let text = made_once(&TEXT, || described_types().to_string()).await?;
-    Ok(Reply::text(text.clone(), "application/json"))
+    Ok(Json::unchecked(Reply::text(text.clone(), "application/json")))
 }
 
 fn described_types() -> Value {
@@ -100,7 +99,7 @@ fn described_types() -> Value {
     json!(EventTypesView { data: describe.collect() })
 }
 
-async fn show(call: Call) -> ApiResult<Reply> {
+async fn show(call: Call) -> ApiResult<Json<EventSchemaView>> {
     static TEXTS: OnceLock<BTreeMap<String, EventSchemaView>> = OnceLock::new();
     let texts = made_once(&TEXTS, || {
         let schema = |one: &KnownEventType| EventSchemaView(DerivedSchema::of_data(one, false).standalone(&one.name));
@@ -110,5 +109,5 @@ async fn show(call: Call) -> ApiResult<Reply> {
     let (name, version) = (call.param("type"), call.param("version"));
     let text = texts.get(without_alias(name)).filter(|_| version == DATA_VERSION.to_string());
     let EventSchemaView(text) = text.ok_or_else(|| Problem::not_found("event schema", format!("{name}/{version}")))?;
-    Ok(Reply::text(text.clone(), "application/json"))
+    Ok(Json::unchecked(Reply::text(text.clone(), "application/json")))
 }

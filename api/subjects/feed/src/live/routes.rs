@@ -11,12 +11,13 @@ use agora_api_base::{
     endpoint::{Call, Endpoint},
     request::{parameters, query::Query},
     response::{
-        problem::{ApiResult, Code, FieldError, Problem, Success},
+        problem::{ApiResult, Code, FieldError, Problem},
         reply::Reply,
         schema::{about, count, hex, id, one_of, string},
+        typed::Json,
     },
 };
-use agora_domain::{AccountId, id::PrefixedId, people::Permission};
+use agora_domain::{AccountId, ErrorText, id::PrefixedId, people::Permission};
 use http::{HeaderMap, HeaderValue, Method, header::AUTHORIZATION};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -59,8 +60,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .or_needs(&READERS)
             .open_to(OpenTo::AlsoPayToken)
             .for_one_account()
-            .about("Returns a ticket that opens one WebSocket, so that the client's token appears in no URL.")
-            .returns::<SocketTicketView>(),
+            .about("Returns a ticket that opens one WebSocket, so that the client's token appears in no URL."),
         Endpoint::get("/api/v2/ws", Access::SignIn, "openSocket", open)
             .about("Opens a WebSocket that sends changes of orders, hints for lists, or whole events.")
             .reads(&["ticket", "mode", "types", "customer_id", "user_id", "resume_after", "lineage"])
@@ -93,9 +93,9 @@ struct SocketTicketView {
     expires_in: u64,
 }
 
-async fn create_ticket(call: Call) -> ApiResult<Reply> {
+async fn create_ticket(call: Call) -> ApiResult<Json<SocketTicketView>> {
     let ticket = tickets::issue(&call.api, call.caller, call.api.shop.wall_s())?;
-    Ok(Reply::json(Success::Ok, &SocketTicketView { ticket, expires_in: TICKET_S }))
+    Ok(Json::new(&SocketTicketView { ticket, expires_in: TICKET_S }))
 }
 
 async fn open(mut call: Call) -> ApiResult<Reply> {
@@ -115,7 +115,8 @@ async fn open(mut call: Call) -> ApiResult<Reply> {
         LiveMode::Hints(_) | LiveMode::Events(_) => (&["customer_id", "user_id"], "the mode orders"),
     };
     if let Some(name) = unused.iter().copied().find(|name| query.given(name).is_some()) {
-        return Err(Problem::invalid(FieldError::parameter(name, "INVALID", format!("{name} is only for {modes}"))));
+        let message = ErrorText::new("{name} is only for {modes}").with("name", name).with("modes", modes);
+        return Err(Problem::invalid(FieldError::parameter(name, "INVALID", message)));
     }
     Ok(socket::accept(upgrade, LiveSession::open(&call, caller, mode)?, from))
 }
