@@ -4,11 +4,11 @@
 
 use agora_api_base::{
     access::auth::Access,
-    documents::{self, DocumentView, find, json_text, path_id, sorted_page},
-    endpoint::{Call, Endpoint, written_document},
+    documents::{self, DocumentView, find, sorted_page_of},
+    endpoint::{Call, Endpoint, NoBody, SentBody, written_document},
     kinds::{Enquiry, EnquiryAction},
     request::{
-        body::{Nothing, parse, parse_or_empty},
+        body::Nothing,
         check::Check,
         headers::Reading,
         inputs::{FreeText, Label},
@@ -16,15 +16,16 @@ use agora_api_base::{
     },
     response::{
         page::PageView,
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
+        typed::{Accepted, Json},
     },
     shared::buyers::check_buyer_email,
 };
 use agora_domain::{
     Document, Uid,
     content::ShopLook,
-    document::{DocumentBody, DocumentOperation, ListKey},
+    document::{DocumentBody, DocumentId, DocumentRequest, ListKey},
+    id::PrefixedId,
     people::Permission,
     time::{DAY_MS, Timestamp},
 };
@@ -40,27 +41,21 @@ const KEPT_MS: i64 = 365 * DAY_MS;
 
 pub fn endpoints() -> Vec<Endpoint> {
     let action = |path: &'static str, operation: &'static str, action: EnquiryAction| {
-        Endpoint::write(Method::POST, path, operation, move |call| perform(call, action))
-            .needs(Permission::CustomersWrite)
-            .optional_body::<Nothing>()
-            .returns::<EnquiryView>()
+        let handler = move |call: Call, id: DocumentId<Enquiry>, _: NoBody| perform(call, id, action);
+        Endpoint::write(Method::POST, path, operation, handler).needs(Permission::CustomersWrite)
     };
     vec![
         Endpoint::sign_in(PATH, "sendEnquiry", receive)
             .about("Stores a message from the contact form. Repeating an open one has no further effect.")
-            .body::<NewEnquiry>()
-            .may_fail_with(&[Code::NotFound, Code::LimitExceeded])
-            .starts::<Nothing>(),
+            .may_fail_with(&[Code::NotFound, Code::LimitExceeded]),
         Endpoint::get(PATH, Access::Shop, "listEnquiries", list)
             .needs(Permission::CustomersRead)
             .about("Lists the messages from the contact form, newest first.")
             .reads(&["open", "limit", "cursor"])
-            .describes(|name| (name == "open").then(|| parameters::switch("1 selects those that wait for staff.")))
-            .returns::<PageView<EnquiryView>>(),
+            .describes(|name| (name == "open").then(|| parameters::switch("1 selects those that wait for staff."))),
         Endpoint::get(ONE, Access::Shop, "getEnquiry", one)
             .needs(Permission::CustomersRead)
-            .about("Returns a message from the contact form.")
-            .returns::<EnquiryView>(),
+            .about("Returns a message from the contact form."),
         action("/api/v2/enquiries/{enquiry_id}/close", "closeEnquiry", EnquiryAction::Close)
             .about("Marks an enquiry as done."),
         action("/api/v2/enquiries/{enquiry_id}/reopen", "reopenEnquiry", EnquiryAction::Reopen)
@@ -107,9 +102,9 @@ impl EnquiryView {
     }
 }
 
-async fn receive(mut call: Call) -> ApiResult<Reply> {
+async fn receive(call: Call, sent: ApiResult<SentBody<NewEnquiry>>) -> ApiResult<Accepted<Nothing>> {
     call.count_write()?;
-    let given = parse::<NewEnquiry>(&call.body().await?)?;
+    let given = sent?.parse()?;
     let mut check = Check::default();
     check.require(!given.text.0.trim().is_empty(), "/text", "must not be empty");
     let name = check.value("/name", given.name);
@@ -134,29 +129,25 @@ async fn receive(mut call: Call) -> ApiResult<Reply> {
         let enquiry = Enquiry { is_open: true, name, email, text, expires_at, code: Some(code) };
         documents::create_once(&call, &enquiry).await?;
     }
-    Ok(Reply::json(Success::Accepted, &json!({})))
+    Ok(Accepted::unchecked(Accepted::new(&json!({})).into()))
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
+async fn list(call: Call) -> ApiResult<Json<PageView<EnquiryView>>> {
     let only_open = call.query()?.read_switch("open", "enquiries that wait for staff")?;
     let key = if only_open { Enquiry::OPEN } else { ListKey::ALL };
-    sorted_page::<Enquiry, _>(&call, key, true, |_, document| EnquiryView::new(&call, document).map(Some)).await
+    sorted_page_of::<Enquiry, _>(&call, key, true, |_, document| EnquiryView::new(&call, document).map(Some)).await
 }
 
-async fn one(call: Call) -> ApiResult<Reply> {
-    let id = path_id::<Enquiry>(&call)?;
+async fn one(call: Call, id: DocumentId<Enquiry>) -> ApiResult<Json<EnquiryView>> {
     let view = call.view(Reading::One).await?;
     let document = find(&view, id)?;
-    let reply = Reply::json(Success::Ok, &EnquiryView::new(&call, &document)?);
-    Ok(reply.version(document.version).read(view.index(), view.staleness()))
+    let reply = Json::new(&EnquiryView::new(&call, &document)?);
+    Ok(reply.version(document.version).read(&view))
 }
 
-async fn perform(mut call: Call, action: EnquiryAction) -> ApiResult<Reply> {
-    let id = path_id::<Enquiry>(&call)?;
-    let Nothing {} = parse_or_empty(&call.body().await?)?;
-
-    let written = documents::change(&call, id, None, DocumentOperation::Perform(json_text(&action))).await?;
+async fn perform(call: Call, id: DocumentId<Enquiry>, action: EnquiryAction) -> ApiResult<Json<EnquiryView>> {
+    let written = call.write(DocumentRequest::perform::<Enquiry>(id.uid(), &action)).await?;
     let document = written_document(&written)?;
-    let reply = Reply::json(Success::Ok, &EnquiryView::new(&call, document)?);
-    Ok(reply.version(document.version).written(written.index, written.replayed))
+    let reply = Json::new(&EnquiryView::new(&call, document)?);
+    Ok(reply.version(document.version).written(&written))
 }

@@ -6,19 +6,19 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use agora_api_base::{
     access::auth::Access,
-    documents::{self, DeletedView, json_text},
-    endpoint::{Call, Endpoint},
-    request::{body::parse, headers::Reading},
+    documents::DeletedView,
+    endpoint::{Call, Endpoint, SentBody},
+    request::headers::Reading,
     response::{
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
         schema::{self, about},
+        typed::Json,
     },
     text_files::{LanguageSummary, listed_language},
 };
 use agora_domain::{
-    Command,
-    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
+    document::{DocumentId, DocumentRequest},
+    id::PrefixedId,
     people::Permission,
     shop::{LanguageFile, ShopLanguage},
 };
@@ -37,22 +37,17 @@ pub fn endpoints() -> Vec<Endpoint> {
     let endpoints = [
         Endpoint::get("/api/v2/languages", Access::Shop, "listLanguages", all)
             .needs(Permission::CatalogRead)
-            .about("Lists the built-in and uploaded languages, and how much of each is translated.")
-            .returns::<LanguageList>(),
+            .about("Lists the built-in and uploaded languages, and how much of each is translated."),
         Endpoint::get("/api/v2/languages/{tag}/template", Access::Shop, "getLanguageTemplate", template)
             .needs(Permission::CatalogRead)
-            .about("Returns all texts that can be translated, with the translations that a language has.")
-            .returns::<LanguageTemplate>(),
+            .about("Returns all texts that can be translated, with the translations that a language has."),
         Endpoint::write(Method::PUT, ONE, "uploadLanguage", put)
             .needs(Permission::SettingsWrite)
             .about("Adds a language or corrects a built-in one, with up to 2 MiB. Replaces its earlier upload.")
-            .body::<LanguageUpload>()
-            .takes_up_to(FILE_BYTES_MAX)
-            .returns::<LanguageUploadResult>(),
+            .takes_up_to(FILE_BYTES_MAX),
         Endpoint::write(Method::DELETE, ONE, "deleteLanguage", delete)
             .needs(Permission::SettingsWrite)
-            .about("Removes an upload. The shop's own words, templates and translations stay.")
-            .returns::<DeletedView>(),
+            .about("Removes an upload. The shop's own words, templates and translations stay."),
     ];
     let tag = |name: &str| (name == "tag").then(|| about(schema::language(), "A BCP 47 tag, such as `pt-BR`."));
     endpoints.map(|endpoint| endpoint.describes(tag)).into()
@@ -93,7 +88,7 @@ struct LanguageProgress {
     total: usize,
 }
 
-async fn all(call: Call) -> ApiResult<Reply> {
+async fn all(call: Call) -> ApiResult<Json<LanguageList>> {
     let rows = call.view(Reading::One).await?;
     let areas = TextArea::ALL.map(|area| (area, Languages::keys(area)));
 
@@ -113,7 +108,7 @@ async fn all(call: Call) -> ApiResult<Reply> {
         }
     };
     let data = call.api.languages().all().iter().map(|language| item(language)).collect();
-    Ok(Reply::json(Success::Ok, &LanguageList { data }).read(rows.index(), rows.staleness()))
+    Ok(Json::new(&LanguageList { data }).read(&rows))
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -143,7 +138,7 @@ struct TemplateFacts<'a> {
     plurals: &'a BTreeMap<Plural, BTreeSet<u64>>,
 }
 
-async fn template(call: Call) -> ApiResult<Reply> {
+async fn template(call: Call) -> ApiResult<Json<LanguageTemplate<'static>>> {
     let tag = tag_in(&call)?;
     let rows = call.view(Reading::One).await?;
     let known = call.api.languages().find(tag).cloned();
@@ -161,7 +156,7 @@ async fn template(call: Call) -> ApiResult<Reply> {
     });
 
     let file = LanguageTemplate { tag, facts, texts: texts.into() };
-    Ok(Reply::json(Success::Ok, &file).read(rows.index(), rows.staleness()))
+    Ok(Json::new(&file).read(&rows))
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -170,33 +165,28 @@ struct LanguageUploadResult {
     ignored: Vec<String>,
 }
 
-async fn put(mut call: Call) -> ApiResult<Reply> {
+async fn put(call: Call, sent: ApiResult<SentBody<LanguageUpload>>) -> ApiResult<Json<LanguageUploadResult>> {
     if !call.may(Permission::StaffWrite) {
         let detail = "an upload can reword password resets, so it needs the permission staff:write: ask an owner";
         return Err(Problem::new(Code::Forbidden, detail));
     }
 
-    let body = call.body().await?;
-    let given: LanguageUpload = parse(&body)?;
+    let sent = sent?;
+    let given = sent.parse()?;
     let is_retry = call.is_retry(&call.view(Reading::One).await?)?;
     let has_language = |id| is_retry || call.api.languages().find(id).is_some();
     let (file, ignored) = given.checked(call.param("tag"), has_language)?;
 
-    let request = DocumentRequest {
-        kind: LanguageFile::KIND.number,
-        id: Some(LanguageFile::id_of(file.tag)),
-        if_version: None,
-        operation: DocumentOperation::Put(json_text(&file)),
-    };
-    let written = call.write_under(call.key_of_content(&body)?, Command::Document(request)).await?;
+    let request = DocumentRequest::put(LanguageFile::id_of(file.tag), &file);
+    let written = call.write_under(call.key_of_content(sent.bytes())?, request).await?;
     // The client's next request may name the language. The upload counts even if this node lags.
     drop(call.view_from(Reading::Many, written.index).await);
-    Ok(Reply::json(Success::Ok, &LanguageUploadResult { ignored }).written(written.index, written.replayed))
+    Ok(Json::new(&LanguageUploadResult { ignored }).written(&written))
 }
 
-async fn delete(call: Call) -> ApiResult<Reply> {
+async fn delete(call: Call) -> ApiResult<Json<DeletedView>> {
     let id = DocumentId::<LanguageFile>::from(LanguageFile::id_of(tag_in(&call)?));
-    let written = documents::change(&call, id, None, DocumentOperation::Remove).await?;
+    let written = call.write(DocumentRequest::remove::<LanguageFile>(id.uid())).await?;
     let body = DeletedView { id: id.to_string(), deleted: true, log_index: written.index };
-    Ok(Reply::json(Success::Ok, &body).written(written.index, written.replayed))
+    Ok(Json::new(&body).written(&written))
 }

@@ -9,6 +9,7 @@ use agora_api_base::{
     response::problem::ApiResult,
 };
 use agora_domain::{
+    ErrorText,
     messages::Medium,
     pricing::CheckedRule,
     shop::{LanguageFile, ShopLanguage},
@@ -84,7 +85,8 @@ impl LanguageUpload {
         for (name, of_area) in &mut texts {
             let at = format!("/texts{}", pointer_step(name));
             let Some(area) = TextArea::find(name) else {
-                invalid(&mut check, &at, &format!("must be one of the areas {}", TextArea::NAMES.join(", ")));
+                let message = ErrorText::new("must be one of the areas {areas}");
+                invalid(&mut check, &at, message.with("areas", TextArea::NAMES.join(", ")));
                 continue;
             };
 
@@ -97,7 +99,7 @@ impl LanguageUpload {
             }
             for (key, text) in of_area {
                 if let Some(fault) = fault_of(area, key, text, &categories) {
-                    invalid(&mut check, &format!("{at}{}", pointer_step(key)), &fault);
+                    invalid(&mut check, &format!("{at}{}", pointer_step(key)), fault);
                 }
             }
         }
@@ -109,7 +111,7 @@ impl LanguageUpload {
     }
 }
 
-fn invalid(check: &mut Check, at: &str, message: &str) {
+fn invalid(check: &mut Check, at: &str, message: impl Into<ErrorText>) {
     check.wrong(at, "INVALID", message);
 }
 
@@ -117,7 +119,8 @@ fn checked_plurals(check: &mut Check, plurals: BTreeMap<Plural, PluralNumbers>) 
     for (category, numbers) in &plurals {
         if let Some(row) = numbers.0.iter().position(|number| *number >= PLURAL_NUMBERS) {
             let at = format!("/plurals/{}/{row}", Plural::NAMES[*category as usize]);
-            invalid(check, &at, &format!("must be from 0 to {}", PLURAL_NUMBERS - 1));
+            let message = ErrorText::new("must be from {min} to {max}").with("min", 0).with("max", PLURAL_NUMBERS - 1);
+            invalid(check, &at, message);
         }
     }
     plurals.into_iter().map(|(category, numbers)| (category, numbers.0.into_iter().collect())).collect()
@@ -131,7 +134,8 @@ fn check_formats(check: &mut Check, formats: &LanguageFormats) {
         ("comma", comma, LanguageFormats::SEPARATOR_CHARS_MAX),
     ] {
         if !(1..=max).contains(&text.chars().count()) || text.contains(char::is_control) {
-            invalid(check, &format!("/formats/{name}"), &format!("must be one line of 1 to {max} characters"));
+            let message = ErrorText::new("must be one line of 1 to {max} characters").with("max", max);
+            invalid(check, &format!("/formats/{name}"), message);
         }
     }
     if !time.split('%').skip(1).all(|rest| rest.starts_with(['Y', 'm', 'd', 'H', 'M'])) {
@@ -154,43 +158,44 @@ fn drop_blanks(text: &mut CatalogueText) -> bool {
     }
 }
 
-fn fault_of(area: TextArea, key: &str, text: &CatalogueText, categories: &BTreeSet<Plural>) -> Option<String> {
+fn fault_of(area: TextArea, key: &str, text: &CatalogueText, categories: &BTreeSet<Plural>) -> Option<ErrorText> {
     match text {
         CatalogueText::Plain(text) if area == TextArea::Messages => {
-            text_fault(key, text, Plural::Other).or_else(|| message_fault(key, text))
+            text_fault(key, text, Plural::Other).map(ErrorText::from).or_else(|| message_fault(key, text))
         }
         CatalogueText::Plain(text) if area == TextArea::Papers && text.chars().count() > PAPER_CHARS_MAX => {
-            Some(format!("must have at most {PAPER_CHARS_MAX} characters"))
+            Some(ErrorText::new("must have at most {max} characters").with("max", PAPER_CHARS_MAX))
         }
-        CatalogueText::Plain(text) => text_fault(key, text, Plural::Other),
+        CatalogueText::Plain(text) => text_fault(key, text, Plural::Other).map(ErrorText::from),
         CatalogueText::Forms(forms) if key.contains("{n}") || key.contains('|') => {
             let missing = categories.iter().filter(|category| !forms.contains_key(category));
             let missing: Vec<&str> = missing.map(|category| Plural::NAMES[*category as usize]).collect();
             if !missing.is_empty() {
-                return Some(format!("must have the plural forms {}", missing.join(", ")));
+                return Some(ErrorText::new("must have the plural forms {forms}").with("forms", missing.join(", ")));
             }
             if forms.values().any(|form| form.contains('|')) {
-                return Some("must have no | in a plural form".to_owned());
+                return Some("must have no | in a plural form".into());
             }
-            forms.iter().find_map(|(category, form)| text_fault(key, form, *category))
+            forms.iter().find_map(|(category, form)| text_fault(key, form, *category)).map(ErrorText::from)
         }
-        CatalogueText::Forms(_) | CatalogueText::Keys(_) => Some("must be one text, without plural forms".to_owned()),
+        CatalogueText::Forms(_) | CatalogueText::Keys(_) => Some("must be one text, without plural forms".into()),
     }
 }
 
 /// Scenes share their texts, so each text must suit the messages that sign somebody in.
-fn message_fault(key: &str, text: &str) -> Option<String> {
+fn message_fault(key: &str, text: &str) -> Option<ErrorText> {
     let variables =
         |text| Some(BTreeSet::from_iter(TemplateText::parse(text)?.variables.into_iter().map(|(name, _)| name)));
     if variables(text) != variables(key) {
         let names = Vec::from_iter(variables(key)?).join(", ");
-        return Some(format!("has unclosed braces: write {{{{variable}}}} with one of {names}"));
+        let message = ErrorText::new("has unclosed braces: write {example} with one of {list}");
+        return Some(message.with("example", "{{variable}}").with("list", names));
     }
 
     if key.contains("{{code}}") {
         let empty = NotificationTemplate::empty(Scene::SignInCode, Medium::Sms, ShopLanguage::ENGLISH);
-        return Some(NotificationTemplate { body: text.to_owned(), ..empty }.faults().pop()?.message.to_string());
+        return Some(NotificationTemplate { body: text.to_owned(), ..empty }.faults().pop()?.message);
     }
     NotificationTemplate::has_web_address(text)
-        .then(|| "must have no web address, because it could be mistaken for the button".to_owned())
+        .then(|| "must have no web address, because it could be mistaken for the button".into())
 }

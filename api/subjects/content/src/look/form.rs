@@ -6,6 +6,7 @@ use agora_api_base::{
     response::problem::ApiResult,
 };
 use agora_domain::{
+    ErrorText,
     content::{LookText, ShopLook},
     document::DocumentBody,
     markdown,
@@ -91,8 +92,8 @@ fn check_picture(reader: &mut RuleReader<'_>, at: &str, hash: &str) -> ApiResult
     };
     let kib = file.bytes.div_ceil(1_024);
     if matches!(at, "/logo" | "/icon") && file.media_type != MediaType::Jpeg && kib > LOGO_KIB_MAX {
-        let message = format!("has {kib} KiB, and every page loads it: export it with at most {LOGO_KIB_MAX} KiB");
-        reader.wrong(at, "INVALID", message);
+        let message = ErrorText::new("has {kib} KiB, and every page loads it: export it with at most {max} KiB");
+        reader.wrong(at, "INVALID", message.with("kib", kib).with("max", LOGO_KIB_MAX));
     }
     Ok(())
 }

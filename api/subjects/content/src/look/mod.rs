@@ -7,10 +7,7 @@ use agora_api_base::{
     endpoint::{Call, Endpoint},
     forms::{NewBody, replace},
     request::headers::Reading,
-    response::{
-        problem::{ApiResult, Success},
-        reply::Reply,
-    },
+    response::{problem::ApiResult, typed::Json},
 };
 use agora_domain::{
     content::{ShopLook, look_presets},
@@ -33,8 +30,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Replaces the look of the shop, if `If-Match` names its version."),
         Endpoint::get("/api/v2/config/look/presets", Access::Shop, "listLookPresets", presets)
             .needs(Permission::CatalogRead)
-            .about("Lists looks to begin with.")
-            .returns::<LookPresets>(),
+            .about("Lists looks to begin with."),
     ]
 }
 
@@ -53,8 +49,8 @@ struct LookPreset {
     look: ShopLook,
 }
 
-async fn presets(call: Call) -> ApiResult<Reply> {
+async fn presets(call: Call) -> ApiResult<Json<LookPresets>> {
     let rows = call.view(Reading::One).await?;
     let data = look_presets().map(|(code, look)| LookPreset { code, look });
-    Ok(Reply::json(Success::Ok, &LookPresets { data: data.into() }).read(rows.index(), rows.staleness()))
+    Ok(Json::new(&LookPresets { data: data.into() }).read(&rows))
 }

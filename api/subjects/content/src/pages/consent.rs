@@ -6,8 +6,8 @@ use agora_api_base::{
     forms::NewBody,
     request::headers::Reading,
     response::{
-        problem::{ApiResult, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Problem},
+        typed::Json,
     },
 };
 use agora_domain::{
@@ -24,7 +24,6 @@ pub fn endpoint() -> Endpoint {
     Endpoint::get("/api/v2/orders/{order_no}/consent", Access::Shop, "getOrderConsent", read)
         .needs(Permission::OrdersRead)
         .about("Returns the legal pages that the buyer has accepted, as they were at the time of the order.")
-        .returns::<OrderConsent>()
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -46,13 +45,12 @@ struct AcceptedPage {
     page: Option<Page>,
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
-    let id = call.order_in_path()?;
+async fn read(call: Call, id: OrderId) -> ApiResult<Json<OrderConsent>> {
     let rows = call.view(Reading::One).await?;
     let order = call.own_order(rows.order(id)?).ok_or_else(|| Problem::not_found(OrderId::KIND, id.number()))?;
     let (consent, pages) = rows.consent_of(&order)?.unzip();
 
     let accepted = |PageLink { page_id, page_version, page }| AcceptedPage { page_id, page_version, page };
     let body = OrderConsent { consent, pages: pages.into_iter().flatten().map(accepted).collect() };
-    Ok(Reply::json(Success::Ok, &body).read(rows.index(), rows.staleness()))
+    Ok(Json::new(&body).read(&rows))
 }

@@ -4,9 +4,9 @@ use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
     response::{
-        problem::{ApiResult, Success},
-        reply::Reply,
+        problem::ApiResult,
         schema::{self, about},
+        typed::Json,
     },
 };
 use agora_domain::{content::LegalRole, people::Permission};
@@ -20,7 +20,6 @@ pub fn endpoint() -> Endpoint {
         .about("Lists outlines for the legal pages. They are not legal advice.")
         .reads(&["lang"])
         .describes(|name| (name == "lang").then(|| about(schema::language(), "Default: the shop's language.")))
-        .returns::<PageOutlines>()
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -36,7 +35,7 @@ struct PageOutline {
     body: String,
 }
 
-fn read(call: &Call) -> ApiResult<Reply> {
+fn read(call: &Call) -> ApiResult<Json<PageOutlines>> {
     let languages = call.api.languages();
     let given = call.query()?.read_given("lang", "a language such as de", |tag| languages.nearest(tag))?;
     let language = languages.get(given.unwrap_or(call.api.shop.rules()?.languages.own));
@@ -47,5 +46,5 @@ fn read(call: &Call) -> ApiResult<Reply> {
         let body = language.paragraphs(Outlines, role.as_str(), "body").join("\n\n");
         PageOutline { role, title: title.to_owned(), body: format!("{warning}\n\n{body}") }
     });
-    Ok(Reply::json(Success::Ok, &PageOutlines { data: data.into() }))
+    Ok(Json::new(&PageOutlines { data: data.into() }))
 }
