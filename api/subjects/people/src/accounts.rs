@@ -4,9 +4,8 @@ use std::sync::Arc;
 
 use agora_api_base::{
     access::auth::Access,
-    endpoint::{Call, Endpoint, odd_answer},
+    endpoint::{Call, Endpoint, JsonBody, odd_answer},
     request::{
-        body::parse,
         check::Check,
         cursor::Cursor,
         headers::{self, Reading},
@@ -16,11 +15,11 @@ use agora_api_base::{
     },
     response::{
         page::PageView,
-        problem::{ApiResult, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Problem},
         schema::{about, one_of},
         text::Text,
         time::Time,
+        typed::{Created, Json},
     },
     shared::account_kind::{ACCOUNT_KINDS, account_kind},
 };
@@ -47,20 +46,16 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::write(Method::POST, "/api/v2/accounts", "createAccount", create)
             .needs(Permission::CustomersWrite)
-            .about("Creates an account of a customer or of the house, without money.")
-            .body::<NewAccount>()
-            .creates::<AccountView>(),
+            .about("Creates an account of a customer or of the house, without money."),
         Endpoint::get("/api/v2/accounts", Access::Shop, "listAccounts", list)
             .needs(Permission::CustomersRead)
             .about("Lists accounts, oldest first.")
             .reads(&["q", "kind", "limit", "cursor"])
-            .describes(parameter)
-            .returns::<PageView<AccountView>>(),
+            .describes(parameter),
         Endpoint::get("/api/v2/accounts/{account_id}", Access::Shop, "getAccount", read)
             .needs(Permission::CustomersRead)
             .for_one_account()
-            .about("Returns an account.")
-            .returns::<AccountView>(),
+            .about("Returns an account."),
     ]
 }
 
@@ -138,29 +133,28 @@ pub fn read_kind(query: &Query<'_>) -> ApiResult<Option<AccountKind>> {
     })
 }
 
-async fn create(mut call: Call) -> ApiResult<Reply> {
-    let body = call.body().await?;
-    let written = call.write(parse::<NewAccount>(&body)?.into_command()?).await?;
+async fn create(call: Call, JsonBody(given): JsonBody<NewAccount>) -> ApiResult<Created<AccountView<'static>>> {
+    let written = call.write(given.into_command()?).await?;
     let Answer::Account(account) = &written.answer else { return Err(odd_answer(&written)) };
-    let reply = Reply::json(Success::Created, &AccountView::new(account, written.index));
+    let reply = Created::new(&AccountView::new(account, written.index));
     let location = format!("/api/v2/accounts/{}", account.id);
-    Ok(reply.version(account.version).at(location).written(written.index, written.replayed))
+    Ok(reply.version(account.version).at(location).written(&written))
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
+async fn read(call: Call) -> ApiResult<Json<AccountView<'static>>> {
     let id = call.account_id()?;
     let view = call.view(Reading::One).await?;
     let account = view.account(id)?;
     let account = account.ok_or_else(|| Problem::not_found(AccountId::KIND, id.to_string()))?;
     let reply = if headers::has_already(&call.headers, account.version) {
-        Reply::not_modified(account.version)
+        Json::not_modified(account.version)
     } else {
-        Reply::json(Success::Ok, &AccountView::new(&account, account.index)).version(account.version)
+        Json::new(&AccountView::new(&account, account.index)).version(account.version)
     };
-    Ok(reply.read(view.index(), view.staleness()))
+    Ok(reply.read(&view))
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
+async fn list(call: Call) -> ApiResult<Json<PageView<AccountView<'static>>>> {
     let query = call.query()?;
     let limit = query.limit()?;
     let (text, kind) = (query.search_text()?, read_kind(&query)?);
@@ -179,10 +173,15 @@ async fn list(call: Call) -> ApiResult<Reply> {
         next_cursor: last.map(|after| call.api.cursors.seal(LIST, Cursor { after, index: view.index() })),
         as_of_index: view.index(),
     };
-    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+    Ok(Json::new(&body).read(&view))
 }
 
-async fn search(call: &Call, query: &Query<'_>, selection: Arc<AccountSelection>, limit: usize) -> ApiResult<Reply> {
+async fn search(
+    call: &Call,
+    query: &Query<'_>,
+    selection: Arc<AccountSelection>,
+    limit: usize,
+) -> ApiResult<Json<PageView<AccountView<'static>>>> {
     let name = format!("{LIST} {selection:?}");
     let cursor = call.cursor(query, &name)?;
     let rows = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
@@ -195,5 +194,5 @@ async fn search(call: &Call, query: &Query<'_>, selection: Arc<AccountSelection>
         next_cursor: found.next.map(seal),
         as_of_index: found.index,
     };
-    Ok(Reply::json(Success::Ok, &body).read(found.index, rows.staleness()))
+    Ok(Json::new(&body).read_at(found.index, rows.staleness()))
 }

@@ -2,22 +2,21 @@
 
 use agora_api_base::{
     access::{auth::Principal, identity::KEY_PREFIX},
-    documents::{self, DocumentView, json_text},
-    endpoint::{Call, Endpoint, odd_answer},
+    documents::{self, DocumentView},
+    endpoint::{Call, Endpoint, JsonBody, written_document},
     request::{
-        body::parse,
         check::Check,
         inputs::{GivenId, GivenTime, Label, Omittable},
     },
     response::{
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
+        typed::Created,
     },
 };
 use agora_domain::{
-    AccountId, Answer, Command,
+    AccountId,
     command::NAME_CHARS_MAX,
-    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
+    document::{DocumentRequest, ListKey},
     people::{ApiKey, Permission, Permissions},
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
@@ -37,14 +36,10 @@ const HINT_CHARS: usize = 4;
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        Endpoint::write(Method::POST, PATH, "createApiKey", create)
-            .needs(Permission::ApiKeysWrite)
-            .about(
-                "Creates a key for a program. The response contains its secret, which is never shown again. The secret \
-                 depends on the Idempotency-Key, so use a new random one.",
-            )
-            .body::<NewApiKey>()
-            .creates::<WithSecretView>(),
+        Endpoint::write(Method::POST, PATH, "createApiKey", create).needs(Permission::ApiKeysWrite).about(
+            "Creates a key for a program. The response contains its secret, which is never shown again. The secret \
+             depends on the Idempotency-Key, so use a new random one.",
+        ),
         documents::list::<ApiKey>(PATH, "listApiKeys", |_| Ok(ListKey::ALL))
             .needs(Permission::ApiKeysRead)
             .about("Lists the keys of programs, oldest first.")
@@ -82,8 +77,7 @@ struct WithSecretView {
     secret: String,
 }
 
-async fn create(mut call: Call) -> ApiResult<Reply> {
-    let mut given = parse::<NewApiKey>(&call.body().await?)?;
+async fn create(call: Call, JsonBody(mut given): JsonBody<NewApiKey>) -> ApiResult<Created<WithSecretView>> {
     given.permissions.sort_unstable();
     given.permissions.dedup();
     let mut check = Check::default();
@@ -127,13 +121,11 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
         account_id,
         report_scope,
     };
-    let operation = DocumentOperation::Create(json_text(&key));
-    let request = DocumentRequest { kind: ApiKey::KIND.number, id: None, if_version: None, operation };
-    let written = call.write(Command::Document(request)).await?;
-    let Answer::Document(document) = &written.answer else { return Err(odd_answer(&written)) };
-    let location = format!("{PATH}/{}", DocumentId::<ApiKey>::from(document.id));
+    let written = call.write(DocumentRequest::create(&key)).await?;
+    let document = written_document(&written)?;
+    let location = documents::location::<ApiKey>(&written, PATH)?;
     let secret = format!("{KEY_PREFIX}{}_{secret}", document.id);
     let view = WithSecretView { key: DocumentView::new(document, written.index)?, secret };
-    let reply = Reply::json(Success::Created, &view).version(document.version).at(location);
-    Ok(reply.written(written.index, written.replayed))
+    let reply = Created::new(&view).version(document.version).at(location);
+    Ok(reply.written(&written))
 }

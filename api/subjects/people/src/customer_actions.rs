@@ -3,14 +3,13 @@
 use agora_actors::{Consistency, Written};
 use agora_api_base::{
     access::identity,
-    documents::{json_text, write_unkeyed},
     endpoint::Call,
     response::problem::{ApiResult, Code, Problem},
 };
 use agora_domain::{
     AccountId, Command,
     buyers::{Customer, CustomerAction},
-    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    document::DocumentRequest,
     id::PrefixedId,
 };
 
@@ -19,8 +18,7 @@ pub async fn ensure_customer(call: &Call, id: AccountId) -> ApiResult<()> {
     let rows = identity::read(&call.api, Consistency::Linearizable, None).await?;
     rows.account(id)?.ok_or_else(|| Problem::not_found(AccountId::KIND, id.to_string()))?;
     if rows.document::<Customer>(id.0.into())?.is_none() {
-        let create = DocumentOperation::Put(json_text(&Customer::of_account(id)));
-        match write_unkeyed::<Customer>(call, Some(id.0), Some(0), create).await {
+        match call.write_once(DocumentRequest::put(id.0, &Customer::of_account(id)).if_version(0)).await {
             Err(problem) if problem.code != Code::VersionMismatch => return Err(problem),
             _ => {}
         }
@@ -36,9 +34,6 @@ pub async fn perform(
     action: &CustomerAction,
 ) -> ApiResult<Written> {
     ensure_customer(call, id).await?;
-    let command = |action: &CustomerAction| {
-        let operation = DocumentOperation::Perform(json_text(action));
-        Command::Document(DocumentRequest { kind: Customer::KIND.number, id: Some(id.0), if_version: None, operation })
-    };
+    let command = |action: &CustomerAction| Command::from(DocumentRequest::perform::<Customer>(id.0, action));
     call.write_under(call.key(&command(requested))?, command(action)).await
 }

@@ -6,12 +6,12 @@ use agora_api_base::{
         auth::Principal, contact_data::masked_email, guest_accounts::GuestMove, identity::read, mail_links::sends_mail,
     },
     documents::json_text,
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, SentBody},
     kinds::{Addressee, Notification, Scene},
-    request::{body::parse, check::Check},
+    request::check::Check,
     response::{
         problem::{ApiResult, Code, FieldError, Problem},
-        reply::Reply,
+        typed::Json,
     },
     shared::{
         approvals::approval_rules,
@@ -33,7 +33,7 @@ use crate::{
     buyers::link_to_orders,
     customer_actions::ensure_customer,
     customers::{CustomerView, show_changed},
-    mails::{Mails, action_on, busy_account},
+    mails::{Mails, busy_account},
     new_customers::with_account_id,
 };
 
@@ -41,9 +41,7 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::write(Method::POST, "/api/v2/customers/{account_id}/email", "changeCustomerEmail", change)
             .needs(Permission::CustomersWrite)
-            .about("Replaces a customer's e-mail address. Password, sessions and links end, and both addresses get an e-mail.")
-            .body::<NewCustomerEmail>()
-            .returns::<CustomerView>(),
+            .about("Replaces a customer's e-mail address. Password, sessions and links end, and both addresses get an e-mail."),
     ]
 }
 
@@ -54,18 +52,17 @@ struct NewCustomerEmail {
     email: String,
 }
 
-async fn change(mut call: Call) -> ApiResult<Reply> {
+async fn change(call: Call, sent: ApiResult<SentBody<NewCustomerEmail>>) -> ApiResult<Json<CustomerView>> {
     let id = call.account_id()?;
-    let given = parse::<NewCustomerEmail>(&call.body().await?)?;
+    let given = sent?.parse()?;
     let mut check = Check::default();
     let email = check_buyer_email(&mut check, &given.email);
     let email = check.done(email)?;
     let key = call.key_of_content(json_text(&(id.to_string(), &email)).as_bytes())?;
     ensure_customer(&call, id).await?;
     let view = read(&call.api, Consistency::Linearizable, None).await?;
-    let document = view.document::<Customer>(id.0.into())?;
-    let document = document.ok_or_else(|| Problem::not_found(AccountId::KIND, id.to_string()))?;
-    let customer: Customer = document.read()?;
+    let customer = view.stored::<Customer>(id.0)?;
+    let customer = customer.ok_or_else(|| Problem::not_found(AccountId::KIND, id.to_string()))?;
     if !call.is_retry(&view)? {
         if customer.email.as_ref() == Some(&email) {
             return Err(Problem::invalid(FieldError::body("/email", "INVALID", "is the current address")));
@@ -84,7 +81,7 @@ async fn change(mut call: Call) -> ApiResult<Reply> {
     let can_mail = sends_mail(&call.api, &view)?;
     let revoked_index = guests.revoked_index.filter(|_| can_mail || !customer.is_guest());
     let action = CustomerAction::SetEmail { email: email.clone(), kept: guests.kept, by_staff, revoked_index };
-    let mut requests = vec![action_on::<Customer>(&document, &action)];
+    let mut requests = vec![customer.request(&action)];
     requests.extend(guests.requests);
     if let Some(mails) = mails.as_ref().filter(|_| customer.is_guest()) {
         // All who have typed the old address share the account. Its owner may have orders in it, or be

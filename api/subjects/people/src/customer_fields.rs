@@ -4,7 +4,7 @@ use agora_api_base::{
     endpoint::Call, request::check::Check, response::problem::ApiResult, shared::own_fields::check_values,
 };
 use agora_domain::{
-    Uid,
+    ErrorText, Uid,
     buyers::Customer,
     fields::{FieldOwner, FieldValues, GivenValues, OwnFields},
 };
@@ -39,7 +39,8 @@ fn check_required(all: &OwnFields, check: &mut Check, given: &GivenValues, is_as
     for field in all.of(FieldOwner::Customer) {
         let key = field.key.as_str();
         if field.required && is_asked(key) && !filled.contains_key(key) {
-            check.wrong(format_args!("/fields/{key}"), "REQUIRED", format_args!("missing field `{key}`"));
+            let message = ErrorText::new("missing field `{name}`").with("name", key);
+            check.wrong(format_args!("/fields/{key}"), "REQUIRED", message);
         }
     }
 }

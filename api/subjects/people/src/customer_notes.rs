@@ -8,18 +8,18 @@ use agora_api_base::{
         auth::{Access, Principal},
         identity,
     },
-    documents::{self, DocumentView, json_text, show_written, sorted_page},
-    endpoint::{Call, Endpoint, written_document},
-    request::{body::parse, check::Check, inputs::FreeText},
+    documents::{self, DocumentView, json_text, sorted_page_of},
+    endpoint::{Call, Endpoint, SentBody},
+    request::{check::Check, inputs::FreeText},
     response::{
         page::PageView,
-        problem::{ApiResult, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Problem},
+        typed::{Created, Json},
     },
 };
 use agora_domain::{
-    AccountId, Command,
-    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
+    AccountId,
+    document::DocumentRequest,
     id::PrefixedId,
     people::{Permission, Staff},
 };
@@ -37,14 +37,11 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::write(Method::POST, OF_CUSTOMER, "addCustomerNote", add)
             .needs(Permission::CustomersWrite)
             .or_needs(&[Permission::AftersalesWrite])
-            .about("Adds a note that the customer does not see.")
-            .body::<NewCustomerNote>()
-            .creates::<DocumentView<CustomerNote>>(),
+            .about("Adds a note that the customer does not see."),
         Endpoint::get(OF_CUSTOMER, Access::Shop, "listCustomerNotes", list)
             .needs(Permission::CustomersRead)
             .about("Lists the notes of staff about a customer, the newest first.")
-            .reads(&["limit", "cursor"])
-            .returns::<PageView<DocumentView<CustomerNote>>>(),
+            .reads(&["limit", "cursor"]),
         documents::read::<CustomerNote>(ONE, "getCustomerNote")
             .needs(Permission::CustomersRead)
             .about("Returns a note about a customer."),
@@ -61,9 +58,9 @@ struct NewCustomerNote {
     text: FreeText,
 }
 
-async fn add(mut call: Call) -> ApiResult<Reply> {
+async fn add(call: Call, sent: ApiResult<SentBody<NewCustomerNote>>) -> ApiResult<Created<DocumentView<CustomerNote>>> {
     let customer_id = call.account_id()?;
-    let NewCustomerNote { text } = parse(&call.body().await?)?;
+    let NewCustomerNote { text } = sent?.parse()?;
     let mut check = Check::default();
     if text.0.trim().is_empty() {
         check.wrong("/text", "WRONG_LENGTH", "must not be blank");
@@ -76,16 +73,12 @@ async fn add(mut call: Call) -> ApiResult<Reply> {
     view.account(customer_id)?.ok_or_else(|| Problem::not_found(AccountId::KIND, customer_id.to_string()))?;
     let staff = if let Principal::Staff(id) = call.principal() { view.content::<Staff>(id)? } else { None };
     let note = CustomerNote { customer_id, text, author: staff.map(|staff| staff.name).unwrap_or_default() };
-    let operation = DocumentOperation::Create(json_text(&note));
-    let request = DocumentRequest { kind: CustomerNote::KIND.number, id: None, if_version: None, operation };
-    let written = call.write_under(key, Command::Document(request)).await?;
-    let document = written_document(&written)?;
-    let location = format!("/api/v2/customers/notes/{}", DocumentId::<CustomerNote>::from(document.id));
-    Ok(show_written::<CustomerNote>(&written, document, Success::Created)?.at(location))
+    let written = call.write_under(key, DocumentRequest::create(&note)).await?;
+    documents::created(&written, "/api/v2/customers/notes")
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
-    sorted_page::<CustomerNote, _>(&call, CustomerNote::of_customer(call.account_id()?), true, |_, document| {
+async fn list(call: Call) -> ApiResult<Json<PageView<DocumentView<CustomerNote>>>> {
+    sorted_page_of::<CustomerNote, _>(&call, CustomerNote::of_customer(call.account_id()?), true, |_, document| {
         DocumentView::<CustomerNote>::new(document, document.index).map(Some)
     })
     .await

@@ -11,9 +11,8 @@ use agora_api_base::{
         misuse::WatchedClient,
         tokens::readable_password,
     },
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, NoBody, SentBody},
     request::{
-        body::{Nothing, parse, parse_or_empty},
         check::Check,
         cursor::Cursor,
         headers::Reading,
@@ -23,15 +22,15 @@ use agora_api_base::{
     response::{
         money::MoneyView,
         page::{CountedPageView, PageView, is_counted},
-        problem::{ApiResult, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Problem},
         schema::{about, one_of},
         text::Text,
         time::Time,
+        typed::Json,
     },
-    shared::buyers::mail_consent::follow_choice,
     shared::{
         account_kind::{ACCOUNT_KINDS, account_kind},
+        buyers::mail_consent::follow_choice,
         settings::settings_in,
     },
 };
@@ -81,20 +80,16 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::CustomersRead)
             .about("Lists accounts with the number and the value of their orders, by default the newest first.")
             .reads(&["q", "external_id", "kind", "sort", "count", "limit", "cursor"])
-            .describes(parameter)
-            .returns::<CountedPageView<CustomerView>>(),
+            .describes(parameter),
         Endpoint::get("/api/v2/customers/{account_id}", Access::Shop, "getCustomer", read)
             .needs(Permission::CustomersRead)
             .for_one_account()
-            .about("Returns an account with the number and the value of its orders.")
-            .returns::<CustomerView>(),
+            .about("Returns an account with the number and the value of its orders."),
         Endpoint::write(Method::PATCH, "/api/v2/customers/{account_id}", "changeCustomer", patch)
             .needs(Permission::CustomersWrite)
             .about(
                 "Changes a customer's name, telephone number, level, status, consents, tax exemptions, tags or note.",
-            )
-            .body::<CustomerPatch>()
-            .returns::<CustomerView>(),
+            ),
         Endpoint::write(
             Method::POST,
             "/api/v2/customers/{account_id}/reset-password",
@@ -102,9 +97,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             reset_password,
         )
         .needs(Permission::CustomersWrite)
-        .about("Gives a registered customer a new password, which only this response contains. All sessions end.")
-        .optional_body::<Nothing>()
-        .returns::<CustomerPassword>(),
+        .about("Gives a registered customer a new password, which only this response contains. All sessions end."),
     ]
 }
 
@@ -345,7 +338,7 @@ impl CustomerView {
     }
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
+async fn list(call: Call) -> ApiResult<Json<CountedPageView<CustomerView>>> {
     let query = call.query()?;
     let (limit, is_counted) = (query.limit()?, is_counted(&query)?);
     let currency = settings_in(&call.api.shop.read_local()?, &call.api.shop)?.currency.unwrap_or(Currency::CNY);
@@ -376,14 +369,14 @@ async fn list(call: Call) -> ApiResult<Reply> {
         as_of_index: found.index,
     };
     let body = CountedPageView { page, count: Some(found.count).filter(|_| is_counted) };
-    Ok(Reply::json(Success::Ok, &body).read(found.index, rows.staleness()))
+    Ok(Json::new(&body).read_at(found.index, rows.staleness()))
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
+async fn read(call: Call) -> ApiResult<Json<CustomerView>> {
     let id = call.account_id()?;
     let rows = call.view(Reading::One).await?;
     let (body, index) = describe(&call, &rows, id).await?;
-    Ok(Reply::json(Success::Ok, &body.with_relations(&rows)?).read(index, rows.staleness()))
+    Ok(Json::new(&body.with_relations(&rows)?).read_at(index, rows.staleness()))
 }
 
 /// Returns a customer, and the log index of the figures.
@@ -396,9 +389,9 @@ pub async fn describe(call: &Call, rows: &ReadView, id: AccountId) -> ApiResult<
     Ok((CustomerView::read(call, rows, &account, &figures, currency)?, index))
 }
 
-async fn patch(mut call: Call) -> ApiResult<Reply> {
+async fn patch(call: Call, sent: ApiResult<SentBody<CustomerPatch>>) -> ApiResult<Json<CustomerView>> {
     let id = call.account_id()?;
-    let given: CustomerPatch = parse(&call.body().await?)?;
+    let given = sent?.parse()?;
     let mut check = Check::default();
     if given.is_empty() && !call.has_annotation() {
         check.wrong("", "REQUIRED", "must have at least one field");
@@ -427,11 +420,11 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
     show_changed(&call, id, &written).await
 }
 
-pub async fn show_changed(call: &Call, id: AccountId, written: &Written) -> ApiResult<Reply> {
+pub async fn show_changed(call: &Call, id: AccountId, written: &Written) -> ApiResult<Json<CustomerView>> {
     let shown =
         async { describe(call, &identity::read(&call.api, Consistency::Local, Some(written.index)).await?, id).await };
     let (body, _) = shown.await.map_err(Problem::after_write)?;
-    Ok(Reply::json(Success::Ok, &body).written(written.index, written.replayed))
+    Ok(Json::new(&body).written(written))
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -440,9 +433,9 @@ struct CustomerPassword {
     password: String,
 }
 
-async fn reset_password(mut call: Call) -> ApiResult<Reply> {
+async fn reset_password(call: Call, body: ApiResult<NoBody>) -> ApiResult<Json<CustomerPassword>> {
     let id = call.account_id()?;
-    let Nothing {} = parse_or_empty(&call.body().await?)?;
+    body?;
     let password = readable_password(&call.secret("password", &id.to_string())?);
     let password_hash = salted_hash(&call, password.clone()).await?;
     let plain = CustomerAction::SetPassword { password_hash: password_hash.clone() };
@@ -452,5 +445,5 @@ async fn reset_password(mut call: Call) -> ApiResult<Reply> {
     unlink_if_unverified(&call, id).await?;
     let written =
         perform(&call, id, &plain, if call.require_level(AUDIT_LEVEL).is_ok() { &reset } else { &plain }).await?;
-    Ok(Reply::json(Success::Ok, &CustomerPassword { password }).written(written.index, written.replayed))
+    Ok(Json::new(&CustomerPassword { password }).written(&written))
 }

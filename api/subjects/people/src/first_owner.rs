@@ -6,13 +6,12 @@
 use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
     access::identity::read,
-    documents::{json_text, write_unkeyed},
     endpoint::{Call, written_document},
     response::problem::{ApiResult, Code},
 };
 use agora_domain::{
     AUDIT_LEVEL, Document, Uid,
-    document::{DocumentOperation, ListKey},
+    document::{DocumentRequest, ListKey},
     people::{Actor, Role, Staff, StaffStatus, email_key},
 };
 use serde_json::json;
@@ -62,8 +61,7 @@ pub async fn verify_staff(call: &mut Call, given: Credentials) -> ApiResult<(Uid
         "account_id": null,
         "report_scope": null,
     });
-    let operation = DocumentOperation::Patch(patch.to_string());
-    let written = write_unkeyed::<Staff>(call, Some(member.id), Some(member.version), operation).await;
+    let written = call.write_once(DocumentRequest::patch::<Staff>(member.id, &patch).if_version(member.version)).await;
     Ok((member.id, written_document(&written.map_err(busy_account)?)?.read()?))
 }
 
@@ -109,8 +107,7 @@ pub fn owner(call: &Call, email: &str, password_hash: String) -> Staff {
 }
 
 pub async fn create_first_owner(call: &Call, owner: &Staff) -> ApiResult<Uid> {
-    let operation = DocumentOperation::Create(json_text(owner));
-    match write_unkeyed::<Staff>(call, None, None, operation).await {
+    match call.write_once(DocumentRequest::create(owner)).await {
         Ok(written) => Ok(written_document(&written)?.id),
         // Another request has created the same owner at the same time.
         Err(problem) if problem.code == Code::DuplicateExternalId => {

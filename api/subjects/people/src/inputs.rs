@@ -10,7 +10,7 @@ use agora_api_base::{
     },
     shared::postal_address::check_possible_phone,
 };
-use agora_domain::{command::NAME_CHARS_MAX, typed::plain_code};
+use agora_domain::{ErrorText, command::NAME_CHARS_MAX, typed::plain_code};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -52,7 +52,7 @@ pub fn check_phone(check: &mut Check, rules: &ShopRules, typed: &TypedPhone) -> 
 /// Checks the length of a list, and cuts it off. The message differs from that of [`List::limited`].
 pub fn check_length<T, const MAX: usize>(check: &mut Check, at: &str, mut list: List<T, MAX>) -> List<T, MAX> {
     if list.0.len() > MAX {
-        check.wrong(at, "TOO_MANY", format_args!("must have at most {MAX} items"));
+        check.wrong(at, "TOO_MANY", ErrorText::new("must have at most {max} items").with("max", MAX));
     }
     list.0.truncate(MAX);
     list

@@ -6,21 +6,18 @@ use agora_api_base::{
         auth::Access,
         identity::{read, read_session},
     },
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, NoBody},
     kinds::Scene,
-    request::{
-        body::{Nothing, parse_or_empty},
-        headers::Reading,
-    },
+    request::{body::Nothing, headers::Reading},
     response::{
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
+        typed::{Accepted, Json},
     },
 };
 use agora_domain::{
-    AccountId, Command, Document,
+    AccountId, Command,
     buyers::{Customer, CustomerAction, CustomerStatus},
-    document::DocumentRequest,
+    document::{DocumentRequest, Stored},
     id::PrefixedId,
     people::Permission,
     time::Timestamp,
@@ -29,7 +26,7 @@ use http::Method;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::mails::{Mails, accepted_mail, action_on, cannot_invite};
+use crate::mails::{Mails, accepted_mail, cannot_invite};
 
 /// Maximum number of customers that one request invites.
 const BATCH_MAX: usize = 100;
@@ -40,28 +37,21 @@ const INTERVAL_MS: i64 = 1_000;
 pub fn endpoints() -> Vec<Endpoint> {
     let endpoints = [
         Endpoint::write(Method::POST, "/api/v2/customers/{account_id}/invite", "inviteCustomer", invite_one)
-            .about("Sends a customer without a password the link with which to choose one.")
-            .starts::<Nothing>(),
+            .about("Sends a customer without a password the link with which to choose one."),
         Endpoint::write(Method::POST, "/api/v2/customers/invite", "inviteCustomers", invite_next)
-            .about("Invites the next 100 imported customers who were not invited yet, with one e-mail a second.")
-            .starts::<CustomerInvitations>(),
+            .about("Invites the next 100 imported customers who were not invited yet, with one e-mail a second."),
     ];
     let errors: &'static [Code] = &[Code::MailUnavailable, Code::VersionMismatch];
-    let writes =
-        endpoints.map(|one| one.needs(Permission::CustomersWrite).optional_body::<Nothing>().may_fail_with(errors));
+    let writes = endpoints.map(|one| one.needs(Permission::CustomersWrite).may_fail_with(errors));
     let read = Endpoint::get("/api/v2/customers/invite", Access::Shop, "getCustomerInvitations", read_progress)
         .needs(Permission::CustomersRead)
-        .about("Returns whether imported customers still need an invitation.")
-        .returns::<CustomerInvitations>();
+        .about("Returns whether imported customers still need an invitation.");
     writes.into_iter().chain([read]).collect()
 }
 
-fn invitation(mails: &Mails, document: &Document) -> ApiResult<[DocumentRequest; 2]> {
+fn invitation(mails: &Mails, customer: &Stored<Customer>) -> [DocumentRequest; 2] {
     let action = CustomerAction::Invite { at: Timestamp::clamped(mails.now_ms) };
-    Ok([
-        action_on::<Customer>(document, &action),
-        mails.to_customer(Scene::Invitation, &document.read::<Customer>()?).create(),
-    ])
+    [customer.request(&action), mails.to_customer(Scene::Invitation, customer).create()]
 }
 
 /// Returns the time of the latest invitation that was not accepted yet.
@@ -84,38 +74,36 @@ fn progress(view: &ReadView) -> ApiResult<CustomerInvitations> {
     Ok(CustomerInvitations { has_more, last_at: last_invitation(view)? })
 }
 
-async fn read_progress(call: Call) -> ApiResult<Reply> {
+async fn read_progress(call: Call) -> ApiResult<Json<CustomerInvitations>> {
     let view = call.view(Reading::One).await?;
-    Ok(Reply::json(Success::Ok, &progress(&view)?).read(view.index(), view.staleness()))
+    Ok(Json::new(&progress(&view)?).read(&view))
 }
 
-async fn invite_one(mut call: Call) -> ApiResult<Reply> {
+async fn invite_one(call: Call, body: ApiResult<NoBody>) -> ApiResult<Accepted<Nothing>> {
     let id = call.account_id()?;
-    let Nothing {} = parse_or_empty(&call.body().await?)?;
+    body?;
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     view.account(id)?.ok_or_else(|| Problem::not_found(AccountId::KIND, id.to_string()))?;
-    let document = view.document::<Customer>(id.0.into())?.ok_or_else(cannot_invite)?;
-    let customer: Customer = document.read()?;
+    let customer = view.stored::<Customer>(id.0)?.ok_or_else(cannot_invite)?;
     let is_retry = call.is_retry(&view)?;
     let is_invitable = customer.needs_password() && customer.status == CustomerStatus::Active;
     if !is_invitable && !is_retry {
         return Err(cannot_invite());
     }
-    let requests = invitation(&Mails::for_write(&call.api, &view, is_retry)?, &document)?;
+    let requests = invitation(&Mails::for_write(&call.api, &view, is_retry)?, &customer);
     let key = call.key_of_content(id.to_string().as_bytes())?;
     let written = call.write_under(key, Command::Documents(requests.into())).await?;
-    Ok(accepted_mail().written(written.index, written.replayed))
+    Ok(accepted_mail().written(&written))
 }
 
-async fn invite_next(mut call: Call) -> ApiResult<Reply> {
-    let Nothing {} = parse_or_empty(&call.body().await?)?;
+async fn invite_next(call: Call, _: NoBody) -> ApiResult<Accepted<CustomerInvitations>> {
     let mut view = read(&call.api, Consistency::Linearizable, None).await?;
     let (mut mails, mut requests) = (Mails::new(&call.api, &view)?, Vec::new());
     if let Some(last) = last_invitation(&view)? {
         mails.now_ms = mails.now_ms.max(last.ms() + INTERVAL_MS);
     }
     for document in view.documents::<Customer>(Customer::UNINVITED, None, BATCH_MAX)?.items {
-        requests.extend(invitation(&mails, &document)?);
+        requests.extend(invitation(&mails, &Stored::of(&document)?));
         mails.now_ms += INTERVAL_MS;
     }
     let (mut index, mut replayed) = (view.index(), false);
@@ -124,5 +112,5 @@ async fn invite_next(mut call: Call) -> ApiResult<Reply> {
         (index, replayed) = (written.index, written.replayed);
         view = read_session(&call.api, index).await?;
     }
-    Ok(Reply::json(Success::Accepted, &progress(&view)?).written(index, replayed))
+    Ok(Accepted::new(&progress(&view)?).written_at(index, replayed))
 }

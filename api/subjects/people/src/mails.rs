@@ -10,20 +10,17 @@ use agora_actors::ReadView;
 use agora_api_base::{
     access::mail_links::{RESET_MS, accepts_mail, sends_mail},
     config::ApiConfig,
-    documents::{json_text, own_writes::write_once},
+    documents::own_writes::write_once,
     kinds::{Addressee, Notification, Scene},
     parts::Part,
+    request::body::Nothing,
     response::{
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
+        typed::Accepted,
     },
     state::ApiState,
 };
-use agora_domain::{
-    Command, Document, Uid,
-    buyers::Customer,
-    document::{DocumentBody, DocumentOperation, DocumentRequest},
-};
+use agora_domain::{Command, Uid, buyers::Customer};
 use parking_lot::Mutex;
 use serde_json::json;
 use tokio::time::Instant;
@@ -143,13 +140,7 @@ fn release_code(api: &ApiState, mail: &Notification) {
     }
 }
 
-/// Returns the request for an action that only this version of a person accepts.
-pub fn action_on<P: DocumentBody>(document: &Document, action: &P::Action) -> DocumentRequest {
-    let operation = DocumentOperation::Perform(json_text(action));
-    DocumentRequest { kind: P::KIND.number, id: Some(document.id), if_version: Some(document.version), operation }
-}
-
-/// Replaces the rejection of [`action_on`], which contains the whole account with the notes of staff.
+/// Replaces the rejection of an outdated version, which contains the whole account with the notes of staff.
 pub fn busy_account(problem: Box<Problem>) -> Box<Problem> {
     if problem.code != Code::VersionMismatch {
         return problem;
@@ -157,8 +148,8 @@ pub fn busy_account(problem: Box<Problem>) -> Box<Problem> {
     Problem::new(Code::Overloaded, "the account has changed at the same time: repeat the request")
 }
 
-pub fn accepted_mail() -> Reply {
-    Reply::json(Success::Accepted, &json!({}))
+pub fn accepted_mail() -> Accepted<Nothing> {
+    Accepted::unchecked(Accepted::new(&json!({})).into())
 }
 
 pub fn cannot_invite() -> Box<Problem> {

@@ -3,15 +3,14 @@
 use agora_actors::Consistency;
 use agora_api_base::{
     access::{auth::Principal, identity},
-    endpoint::{Call, Endpoint, written_document},
+    endpoint::{Call, Endpoint, JsonBody, written_document},
     request::{
-        body::parse,
         check::Check,
         inputs::{GivenPassword, List},
     },
     response::{
-        problem::{ApiResult, Code, Details, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Details, Problem},
+        typed::Created,
     },
     shared::{buyers::check_buyer_email, postal_address::AddressBody},
 };
@@ -40,9 +39,7 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::write(Method::POST, "/api/v2/customers", "createCustomer", create)
             .needs(Permission::CustomersWrite)
-            .about("Creates a customer with an e-mail address that no other registered customer has.")
-            .body::<CustomerToCreate>()
-            .creates::<CustomerView>(),
+            .about("Creates a customer with an e-mail address that no other registered customer has."),
     ]
 }
 
@@ -95,8 +92,7 @@ pub fn with_account_id(mut problem: Box<Problem>) -> Box<Problem> {
     problem
 }
 
-async fn create(mut call: Call) -> ApiResult<Reply> {
-    let given = parse::<CustomerToCreate>(&call.body().await?)?;
+async fn create(call: Call, JsonBody(given): JsonBody<CustomerToCreate>) -> ApiResult<Created<CustomerView>> {
     let fields = given.fields.clone().unwrap_or_default();
     let (customer, password) = read(&call, given)?;
     customer_fields::check_change(&call, None, &fields).await?;
@@ -122,6 +118,6 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
     let shown =
         async { describe(&call, &identity::read(&call.api, Consistency::Local, Some(written.index)).await?, id).await };
     let (body, _) = shown.await.map_err(Problem::after_write)?;
-    let reply = Reply::json(Success::Created, &body).at(format!("/api/v2/customers/{id}"));
-    Ok(reply.written(written.index, written.replayed))
+    let reply = Created::new(&body).at(format!("/api/v2/customers/{id}"));
+    Ok(reply.written(&written))
 }

@@ -9,27 +9,23 @@ use std::time::Duration;
 use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
     access::identity::read,
-    documents::{
-        json_text,
-        own_writes::{accepted, write_once},
-    },
-    endpoint::{Call, Endpoint},
+    documents::own_writes::{accepted, write_once},
+    endpoint::{Call, Endpoint, JsonBody},
     keyring::Keyring,
     request::{
-        body::parse,
         check::Check,
         inputs::{GivenEmail, GivenPassword},
     },
     response::{
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
+        typed::Json,
     },
     slots::WorkSlots,
     state::ApiState,
 };
 use agora_domain::{
     Command,
-    document::{DocumentBody, DocumentOperation, DocumentRequest, ListKey},
+    document::{DocumentBody, DocumentRequest, ListKey},
     people::{Actor, Role, Staff, email_key},
     shop::{OpeningMode, OpeningSettings},
 };
@@ -55,9 +51,7 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::sign_in("/api/v2/auth/first-owner", "createFirstOwner", claim)
             .about("Creates the owner of a shop that has none, with the link that `agora run` prints, and signs in.")
-            .body::<NewFirstOwner>()
-            .may_fail_with(&[Code::DuplicateExternalId, Code::LinkExpired, Code::MfaRequired])
-            .returns::<SignedInStaffView>(),
+            .may_fail_with(&[Code::DuplicateExternalId, Code::LinkExpired, Code::MfaRequired]),
     ]
 }
 
@@ -102,16 +96,14 @@ pub async fn prepare_new_shop(api: &ApiState) -> ApiResult<Option<String>> {
     let id = OpeningSettings::KIND.only_id();
     if view.content::<OpeningSettings>(id)?.is_none() {
         let closed = OpeningSettings { mode: OpeningMode::ComingSoon, ..OpeningSettings::default() };
-        let operation = DocumentOperation::Put(json_text(&closed));
-        let request = DocumentRequest { kind: OpeningSettings::KIND.number, id: Some(id), if_version: None, operation };
+        let request = DocumentRequest::put(id, &closed);
         let deadline = Instant::now() + Duration::from_millis(api.config.request_timeout_ms);
         accepted(api.shop.submit(write_once(api, Command::Document(request)), deadline).await?)?;
     }
     Ok(Some(token.to_string()))
 }
 
-async fn claim(mut call: Call) -> ApiResult<Reply> {
-    let given: NewFirstOwner = parse(&call.body().await?)?;
+async fn claim(mut call: Call, JsonBody(given): JsonBody<NewFirstOwner>) -> ApiResult<Json<SignedInStaffView>> {
     let mut check = Check::default();
     let email = check.read("/email", GivenEmail(given.email.trim().to_owned()));
     let password = check.read("/password", given.password);
@@ -136,5 +128,5 @@ async fn claim(mut call: Call) -> ApiResult<Reply> {
     call.act_as(Actor::Shop);
     let id = create_first_owner(&call, &staff).await?;
     demand_code(&call, id, &staff, None)?;
-    begin(&mut call, id, staff, Success::Ok).await
+    begin(&mut call, id, staff).await
 }

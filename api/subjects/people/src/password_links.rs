@@ -7,25 +7,25 @@ use agora_api_base::{
         identity::read,
         mail_links::{LinkHolder, LinkPurpose, holder_of},
     },
-    documents::json_text,
-    endpoint::{Call, Endpoint, written_document},
+    endpoint::{Call, Endpoint, SentBody, written_document},
     kinds::{Addressee, MessageRecipient, Scene},
     request::{
-        body::{Nothing, parse},
+        body::Nothing,
         check::Check,
         inputs::{GivenEmail, GivenPassword, Omittable},
     },
     response::{
-        problem::{ApiResult, Code, Success},
-        reply::Reply,
+        problem::{ApiResult, Code},
+        typed::{Accepted, Json},
     },
     shared::settings::settings_in,
 };
 use agora_domain::{
-    AccountId, Command, Document, Uid,
+    AccountId, Command, Uid,
     address::Address,
     buyers::{Cart, Customer, CustomerAction, CustomerIdentity, Registration},
-    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    document::{DocumentBody, DocumentRequest, Stored},
+    id::PrefixedId,
     people::{Staff, StaffAction},
     shop::CheckoutSettings,
     typed::with_ascii_domain,
@@ -34,12 +34,11 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    buyers::{email_address::MailLink, registration::SignedInCustomerView},
-    mails::{Mails, accepted_mail, action_on, busy_account},
+    buyers::email_address::MailLink,
+    mails::{Mails, accepted_mail, busy_account},
     passwords::Passwords,
     second_factor::demand_code,
     session_steps::{DescribedPerson, begin},
-    sign_in::SignedInStaffView,
 };
 
 /// Maximum number of attempts to set a password while the account changes in other ways.
@@ -48,42 +47,36 @@ const ATTEMPTS_MAX: usize = 3;
 const ORDERS_MAX: usize = 100;
 
 pub fn endpoints() -> Vec<Endpoint> {
-    let request = |endpoint: Endpoint| {
-        endpoint.body::<PasswordResetRequest>().may_fail_with(&[Code::MailUnavailable]).starts::<Nothing>()
-    };
-    let confirm = |endpoint: Endpoint| endpoint.body::<PasswordByLink>().may_fail_with(&[Code::LinkExpired]);
-    let check =
-        |endpoint: Endpoint| endpoint.body::<MailLink>().may_fail_with(&[Code::LinkExpired]).returns::<CheckedLink>();
+    let request = |endpoint: Endpoint| endpoint.may_fail_with(&[Code::MailUnavailable]);
+    let by_link = |endpoint: Endpoint| endpoint.may_fail_with(&[Code::LinkExpired]);
     vec![
         request(Endpoint::sign_in("/api/v2/auth/password-reset", "requestPasswordReset", send_link::<Staff>))
             .about("Sends a link for a new password, if the address is that of a member of staff."),
-        check(Endpoint::sign_in("/api/v2/auth/password-reset/check", "checkPasswordLink", check_link::<Staff>))
+        by_link(Endpoint::sign_in("/api/v2/auth/password-reset/check", "checkPasswordLink", check_link::<Staff>))
             .about("Checks that a member's link for a password still works, without using it."),
-        confirm(Endpoint::sign_in("/api/v2/auth/password-reset/confirm", "confirmPasswordReset", use_link::<Staff>))
+        by_link(Endpoint::sign_in("/api/v2/auth/password-reset/confirm", "confirmPasswordReset", use_link::<Staff>))
             .about(
                 "Sets a member's password with the link of a reset or an invitation, and signs in. Other sessions end.",
             )
-            .may_fail_with(&[Code::LinkExpired, Code::MfaRequired])
-            .returns::<SignedInStaffView>(),
+            .may_fail_with(&[Code::LinkExpired, Code::MfaRequired]),
         request(Endpoint::sign_in(
             "/api/v2/auth/customer/password-reset",
             "requestCustomerPasswordReset",
             send_link::<Customer>,
         ))
         .about("Sends a link for a new password, if the address is that of a customer."),
-        check(Endpoint::sign_in(
+        by_link(Endpoint::sign_in(
             "/api/v2/auth/customer/password-reset/check",
             "checkCustomerPasswordLink",
             check_link::<Customer>,
         ))
         .about("Checks that a customer's link for a password still works, without using it."),
-        confirm(Endpoint::sign_in(
+        by_link(Endpoint::sign_in(
             "/api/v2/auth/customer/password-reset/confirm",
             "confirmCustomerPasswordReset",
             use_link::<Customer>,
         ))
-        .about("Sets a customer's password with a link, verifies the address, and signs in. Other sessions end.")
-        .returns::<SignedInCustomerView>(),
+        .about("Sets a customer's password with a link, verifies the address, and signs in. Other sessions end."),
     ]
 }
 
@@ -134,11 +127,10 @@ trait ResettablePerson: DescribedPerson + LinkHolder {
 
     fn mail_address(&self) -> &str;
 
-    /// Returns the requests that set the password. The first one changes the person's `document`.
+    /// Returns the requests that set the password. The first one changes the person.
     fn set_password_by_link(
-        &self,
+        person: &Stored<Self>,
         view: &ReadView,
-        document: &Document,
         password_hash: String,
         keeps_profile: Option<bool>,
     ) -> ApiResult<Vec<DocumentRequest>>;
@@ -171,13 +163,12 @@ impl ResettablePerson for Staff {
     }
 
     fn set_password_by_link(
-        &self,
+        person: &Stored<Self>,
         _: &ReadView,
-        document: &Document,
         password_hash: String,
         _: Option<bool>,
     ) -> ApiResult<Vec<DocumentRequest>> {
-        Ok(vec![action_on::<Self>(document, &StaffAction::SetPassword { password_hash })])
+        Ok(vec![person.request(&StaffAction::SetPassword { password_hash })])
     }
 
     fn is_unproven(&self) -> bool {
@@ -203,38 +194,33 @@ impl ResettablePerson for Customer {
     }
 
     fn set_password_by_link(
-        &self,
+        person: &Stored<Self>,
         view: &ReadView,
-        document: &Document,
         password_hash: String,
         keeps_profile: Option<bool>,
     ) -> ApiResult<Vec<DocumentRequest>> {
-        let keeps_profile = keeps_profile.map_or_else(|| keeps_unasked(view, self), Ok)?;
-        let is_taken_over = may_be_a_strangers(self) && !keeps_profile;
+        let keeps_profile = keeps_profile.map_or_else(|| keeps_unasked(view, person), Ok)?;
+        let is_taken_over = may_be_a_strangers(person) && !keeps_profile;
         let action = if is_taken_over {
             CustomerAction::TakeOver { password_hash }
         } else {
             CustomerAction::SetPasswordByLink { password_hash }
         };
-        let mut requests = vec![action_on::<Self>(document, &action)];
-        let request = |kind, id, operation| DocumentRequest { kind, id: Some(id), if_version: None, operation };
-        if !self.email_verified {
-            let removal = |(id, _): (Uid, CustomerIdentity)| {
-                request(CustomerIdentity::KIND.number, id, DocumentOperation::Remove)
-            };
-            requests.extend(view.identities(self.account_id)?.into_iter().map(removal));
+        let mut requests = vec![person.request(&action)];
+        if !person.email_verified {
+            let removal = |(id, _): (Uid, CustomerIdentity)| DocumentRequest::remove::<CustomerIdentity>(id);
+            requests.extend(view.identities(person.account_id)?.into_iter().map(removal));
         }
         if !is_taken_over {
             return Ok(requests);
         }
-        if let Some(cart) = view.document_by_code::<Cart>(&self.account_id.to_string())? {
-            requests.push(request(Cart::KIND.number, cart.id, DocumentOperation::Remove));
+        if let Some(cart) = view.document_by_code::<Cart>(&person.account_id.to_string())? {
+            requests.push(DocumentRequest::remove::<Cart>(cart.id));
         }
         // It has the openid to which WeChat delivers the account's messages.
-        let recipient = MessageRecipient::id_of(document.id);
+        let recipient = MessageRecipient::id_of(person.id.uid());
         if view.content::<MessageRecipient>(recipient)?.is_some() {
-            let empty = DocumentOperation::Put(json_text(&MessageRecipient::default()));
-            requests.push(request(MessageRecipient::KIND.number, recipient, empty));
+            requests.push(DocumentRequest::put(recipient, &MessageRecipient::default()));
         }
         Ok(requests)
     }
@@ -267,9 +253,12 @@ fn keeps_unasked(view: &ReadView, customer: &Customer) -> ApiResult<bool> {
     Ok(orders.items.iter().any(|order| order.received_minor().unwrap_or(0) > 0))
 }
 
-async fn send_link<P: ResettablePerson>(mut call: Call) -> ApiResult<Reply> {
+async fn send_link<P: ResettablePerson>(
+    call: Call,
+    sent: ApiResult<SentBody<PasswordResetRequest>>,
+) -> ApiResult<Accepted<Nothing>> {
     call.count_write()?;
-    let given = parse::<PasswordResetRequest>(&call.body().await?)?;
+    let given = sent?.parse()?;
     let mut check = Check::default();
     let email = check.read("/email", GivenEmail(given.email.trim().to_owned()));
     let email = check.done(email)?;
@@ -287,33 +276,39 @@ async fn send_link<P: ResettablePerson>(mut call: Call) -> ApiResult<Reply> {
     Ok(accepted_mail())
 }
 
-async fn check_link<P: ResettablePerson>(mut call: Call) -> ApiResult<Reply> {
+async fn check_link<P: ResettablePerson>(
+    call: Call,
+    sent: ApiResult<SentBody<MailLink>>,
+) -> ApiResult<Json<CheckedLink>> {
     call.count_write()?;
-    let MailLink { token } = parse(&call.body().await?)?;
+    let MailLink { token } = sent?.parse()?;
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     let (_, person) = holder_of::<P>(&call.api, &view, LinkPurpose::Password, &token)?;
     let shop_name = settings_in(&view, &call.api.shop)?.name;
     let body = CheckedLink { shop_name, unproven_profile: person.unproven_profile(&view)? };
-    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+    Ok(Json::new(&body).read(&view))
 }
 
-async fn use_link<P: ResettablePerson>(mut call: Call) -> ApiResult<Reply> {
+async fn use_link<P: ResettablePerson>(
+    mut call: Call,
+    sent: ApiResult<SentBody<PasswordByLink>>,
+) -> ApiResult<Json<P::View>> {
     call.count_write()?;
-    let given = parse::<PasswordByLink>(&call.body().await?)?;
+    let given = sent?.parse()?;
     let mut check = Check::default();
     let password = check.read("/password", given.password);
     let password = check.done(password)?;
     let mut attempts = 0;
     let written = loop {
         let view = read(&call.api, Consistency::Linearizable, None).await?;
-        let (document, person) = holder_of::<P>(&call.api, &view, LinkPurpose::Password, &given.token)?;
+        let (document, _) = holder_of::<P>(&call.api, &view, LinkPurpose::Password, &given.token)?;
+        let person = Stored::<P>::of(&document)?;
         drop(view);
         call.act_as(P::actor(document.id));
         let salt = call.api.new_trace().to_be_bytes();
         let hash = call.api.part::<Passwords>().hash(password.clone(), salt).await?;
         person.check_second_factor(&call, document.id, &hash)?;
-        let requests =
-            person.set_password_by_link(&call.api.shop.read_local()?, &document, hash, given.keeps_profile.0)?;
+        let requests = P::set_password_by_link(&person, &call.api.shop.read_local()?, hash, given.keeps_profile.0)?;
         attempts += 1;
         match call.write_once(Command::Documents(requests)).await {
             Err(problem) if problem.code == Code::VersionMismatch && attempts < ATTEMPTS_MAX => {}
@@ -321,5 +316,5 @@ async fn use_link<P: ResettablePerson>(mut call: Call) -> ApiResult<Reply> {
         }
     };
     let document = written_document(&written)?;
-    begin::<P>(&mut call, document.id, document.read()?, Success::Ok).await
+    begin::<P>(&mut call, document.id, document.read()?).await
 }

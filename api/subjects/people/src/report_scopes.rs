@@ -7,6 +7,7 @@ use agora_api_base::request::{
     inputs::{GivenId, Omittable, Unchecked},
 };
 use agora_domain::{
+    ErrorText,
     agents::Agent,
     catalogue::Category,
     document::DocumentId,
@@ -74,7 +75,8 @@ fn entries<U: Unchecked, T: Ord>(
     let Some(ScopeList(given)) = given.0 else { return Vec::new() };
     let max = ReportScope::ENTRIES_MAX;
     if !(1..=max).contains(&given.len()) {
-        check.wrong(format_args!("/report_scope/{name}"), "WRONG_LENGTH", format_args!("must have 1 to {max} entries"));
+        let message = ErrorText::new("must have 1 to {max} entries").with("max", max);
+        check.wrong(format_args!("/report_scope/{name}"), "WRONG_LENGTH", message);
         return Vec::new();
     }
 

@@ -14,23 +14,22 @@ use agora_api_base::{
         person::{Person, person_of, read_refresh_token, session_ended},
         tokens::{ACCESS_TOKEN_S, AccessToken, Audience, RefreshToken},
     },
-    documents::{json_text, write_unkeyed},
-    endpoint::{Call, written_document},
+    endpoint::{Call, JsonBody, written_document},
     request::{
-        body::{Nothing, parse},
+        body::Nothing,
         check::{Check, PASSWORD_CHARS_MAX},
         inputs::GivenPassword,
     },
     response::{
-        problem::{ApiResult, Code, Details, FieldError, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Details, FieldError, Problem},
+        typed::{Json, TypedReply},
     },
     web::secured,
 };
 use agora_domain::{
     Uid,
     buyers::{Customer, CustomerSession},
-    document::DocumentOperation,
+    document::DocumentRequest,
     people::{
         Credential, EMAIL_CHARS_MAX, SESSION_MS, Session, SessionAction, SessionDocument, SessionState, SessionStatus,
         email_key,
@@ -62,6 +61,8 @@ pub trait DescribedPerson: Person {
     type View: Serialize;
     /// The part of the response that only some ways of signing in have.
     type Addition: Default;
+    /// The body of a request that continues or ends a session.
+    type Proof: Into<SessionProof>;
 
     /// # Errors
     /// 500 when a row cannot be read.
@@ -106,11 +107,17 @@ pub struct SessionProof {
     refresh_token: Option<String>,
 }
 
+impl From<Nothing> for SessionProof {
+    fn from(Nothing {}: Nothing) -> Self {
+        Self { refresh_token: None }
+    }
+}
+
 impl Credentials {
     /// # Errors
-    /// 400 for an invalid body, 401 for texts that are too long to be right.
-    pub async fn receive(call: &mut Call) -> ApiResult<Self> {
-        let Self { email, password } = parse(&call.body().await?)?;
+    /// 401 for texts that are too long to be right.
+    pub fn checked(self) -> ApiResult<Self> {
+        let Self { email, password } = self;
         let email = email_key(email.trim());
         // Neither is stored or hashed, so nobody can fill the memory of a node with long texts.
         if email.chars().count() > EMAIL_CHARS_MAX || password.chars().count() > PASSWORD_CHARS_MAX {
@@ -174,21 +181,20 @@ fn wrong_credentials() -> Box<Problem> {
 ///
 /// # Errors
 /// Every error of the shop.
-pub async fn begin<P: DescribedPerson>(call: &mut Call, id: Uid, person: P, success: Success) -> ApiResult<Reply> {
-    begin_with(call, id, person, success, P::Addition::default()).await
+pub async fn begin<P: DescribedPerson>(call: &mut Call, id: Uid, person: P) -> ApiResult<Json<P::View>> {
+    begin_with(call, id, person, P::Addition::default()).await
 }
 
 /// Begins a session, with an addition to the response.
 ///
 /// # Errors
 /// Every error of the shop.
-pub async fn begin_with<P: DescribedPerson>(
+pub async fn begin_with<P: DescribedPerson, const STATUS: u16>(
     call: &mut Call,
     id: Uid,
     person: P,
-    success: Success,
     addition: P::Addition,
-) -> ApiResult<Reply> {
+) -> ApiResult<TypedReply<P::View, STATUS>> {
     call.act_as(P::actor(id));
     let now = Timestamp::from_s(call.api.shop.wall_s());
     let client = call.headers.get(USER_AGENT).and_then(|value| value.to_str().ok()).unwrap_or_default();
@@ -200,14 +206,14 @@ pub async fn begin_with<P: DescribedPerson>(
         expires_at: Session::expiry(now),
         client: client.chars().take(CLIENT_CHARS_MAX).collect(),
     };
-    let create = DocumentOperation::Create(json_text(&P::Session::new(id, state)));
+    let create = DocumentRequest::create(&P::Session::new(id, state));
     let is_unusual = P::AUDIENCE == Audience::Staff && is_unusual_sign_in(call, id, &person)?;
-    let written = write_unkeyed::<P::Session>(call, None, None, create).await?;
+    let written = call.write_once(create).await?;
     if is_unusual {
         WatchedClient::new(&call.api, Principal::Staff(id)).count_unknown_browser();
     }
     end_oldest::<P::Session>(call, id, written.index).await?;
-    continued(call, &written, person, success, addition).await
+    continued(call, &written, person, addition).await
 }
 
 /// Whether browser and network are both unknown, while the person is signed in elsewhere. Without a
@@ -239,7 +245,7 @@ async fn end_oldest<S: SessionDocument>(call: &Call, person: Uid, index: u64) ->
     drop(view);
 
     for oldest in &sessions[..sessions.len().saturating_sub(SESSIONS_MAX)] {
-        match write_unkeyed::<S>(call, Some(oldest.id), None, DocumentOperation::Remove).await {
+        match call.write_once(DocumentRequest::remove::<S>(oldest.id)).await {
             Err(problem) if problem.code != Code::NotFound => return Err(problem),
             _ => {}
         }
@@ -248,13 +254,12 @@ async fn end_oldest<S: SessionDocument>(call: &Call, person: Uid, index: u64) ->
 }
 
 /// Returns the tokens of a session that has begun or was refreshed.
-async fn continued<P: DescribedPerson>(
+async fn continued<P: DescribedPerson, const STATUS: u16>(
     call: &Call,
     written: &Written,
     person: P,
-    success: Success,
     addition: P::Addition,
-) -> ApiResult<Reply> {
+) -> ApiResult<TypedReply<P::View, STATUS>> {
     let document = written_document(written)?;
     let (id, state) = document.read::<P::Session>()?.into_parts();
     if state.status == SessionStatus::Revoked {
@@ -276,7 +281,7 @@ async fn continued<P: DescribedPerson>(
     let token = AccessTokenView { access_token: keys.access_text(access), expires_in: ACCESS_TOKEN_S, refresh_token };
     let body = person.describe(id, call, &view, token, addition)?;
 
-    let mut reply = Reply::json(success, &body).written(written.index, false);
+    let mut reply = TypedReply::new(&body).written_at(written.index, false);
     if !is_in_body {
         reply = reply.cookie(cookie(call, P::AUDIENCE, &keys.refresh_text(refresh), SESSION_MS / 1_000));
     }
@@ -322,12 +327,8 @@ pub fn cookie_value<'a>(call: &'a Call, name: &str) -> Option<&'a str> {
 
 /// Returns the session in the body or in the cookie. The body must be JSON, which a form of another
 /// site cannot send.
-async fn refresh_token(call: &mut Call, audience: Audience) -> ApiResult<RefreshToken> {
-    let body = call.body().await?;
-    let given = match audience {
-        Audience::Staff => parse::<Nothing>(&body).map(|_| None)?,
-        Audience::Customers => parse::<SessionProof>(&body)?.refresh_token,
-    };
+fn refresh_token(call: &mut Call, audience: Audience, proof: SessionProof) -> ApiResult<RefreshToken> {
+    let given = proof.refresh_token;
     if given.is_some() {
         call.extensions.insert(TokenSession);
     }
@@ -337,63 +338,72 @@ async fn refresh_token(call: &mut Call, audience: Audience) -> ApiResult<Refresh
     token.ok_or_else(|| unauthenticated("there is no session: sign in"))
 }
 
-pub async fn refresh<P: DescribedPerson>(mut call: Call) -> ApiResult<Reply> {
-    let token = refresh_token(&mut call, P::AUDIENCE).await?;
+pub async fn refresh<P: DescribedPerson>(
+    mut call: Call,
+    JsonBody(proof): JsonBody<P::Proof>,
+) -> ApiResult<Json<P::View>> {
+    let token = refresh_token(&mut call, P::AUDIENCE, proof.into())?;
     let (id, person) = person_of::<P>(&read_session(&call.api, token.index).await?, token.session)?;
     call.act_as(P::actor(id));
     let action =
         SessionAction::Refresh { generation: token.generation, now: Timestamp::from_s(call.api.shop.wall_s()) };
-    let operation = DocumentOperation::Perform(json_text(&action));
-    let written = write_unkeyed::<P::Session>(&call, Some(token.session), None, operation).await;
+    let written = call.write_once(DocumentRequest::perform::<P::Session>(token.session, &action)).await;
     let written = written.map_err(|problem| if problem.code == Code::NotFound { session_ended() } else { problem })?;
-    continued(&call, &written, person, Success::Ok, P::Addition::default()).await
+    continued(&call, &written, person, P::Addition::default()).await
 }
 
-pub async fn sign_out<P: Person>(mut call: Call) -> ApiResult<Reply> {
-    let token = refresh_token(&mut call, P::AUDIENCE).await?;
+pub async fn sign_out<P: DescribedPerson>(
+    mut call: Call,
+    JsonBody(proof): JsonBody<P::Proof>,
+) -> ApiResult<Json<Nothing>> {
+    let token = refresh_token(&mut call, P::AUDIENCE, proof.into())?;
     let session = read_session(&call.api, token.index).await?.content::<P::Session>(token.session);
     if let Some(session) = session? {
         call.act_as(P::actor(session.into_parts().0));
     }
-    let written = write_unkeyed::<P::Session>(&call, Some(token.session), None, DocumentOperation::Remove).await;
+    let written = call.write_once(DocumentRequest::remove::<P::Session>(token.session)).await;
     signed_out(&call, P::AUDIENCE, written)
 }
 
-pub async fn sign_out_everywhere<P: Person>(mut call: Call) -> ApiResult<Reply> {
-    let token = refresh_token(&mut call, P::AUDIENCE).await?;
+pub async fn sign_out_everywhere<P: DescribedPerson>(
+    mut call: Call,
+    JsonBody(proof): JsonBody<P::Proof>,
+) -> ApiResult<Json<Nothing>> {
+    let token = refresh_token(&mut call, P::AUDIENCE, proof.into())?;
     // The leader does not check this session, so a node that lags must not accept it.
     let (id, _) = person_of::<P>(&read(&call.api, Consistency::Linearizable, None).await?, token.session)?;
     call.act_as(P::actor(id));
-    let operation = DocumentOperation::Perform(json_text(&P::SIGN_OUT));
-    signed_out(&call, P::AUDIENCE, write_unkeyed::<P>(&call, Some(id), None, operation).await)
+    let written = call.write_once(DocumentRequest::perform::<P>(id, &P::SIGN_OUT)).await;
+    signed_out(&call, P::AUDIENCE, written)
 }
 
-fn signed_out(call: &Call, audience: Audience, written: ApiResult<Written>) -> ApiResult<Reply> {
-    let reply = Reply::json(Success::Ok, &json!({})).cookie(cookie(call, audience, "", 0));
+fn signed_out(call: &Call, audience: Audience, written: ApiResult<Written>) -> ApiResult<Json<Nothing>> {
+    let reply = Json::unchecked(Json::new(&json!({})).into()).cookie(cookie(call, audience, "", 0));
     match written {
-        Ok(written) => Ok(reply.written(written.index, false)),
+        Ok(written) => Ok(reply.written_at(written.index, false)),
         // The session had already ended.
         Err(problem) if problem.code == Code::NotFound => Ok(reply),
         Err(problem) => Err(problem),
     }
 }
 
-pub async fn change_password<P: DescribedPerson>(mut call: Call) -> ApiResult<Reply> {
-    let given = parse::<PasswordChange>(&call.body().await?)?;
+pub async fn change_password<P: DescribedPerson>(
+    mut call: Call,
+    JsonBody(given): JsonBody<PasswordChange>,
+) -> ApiResult<Json<P::View>> {
     let id = call.caller.person()?;
     let mut check = Check::default();
     let new = check.read("/new_password", given.new_password);
     let new = check.done(new)?;
     let view = read(&call.api, Consistency::Linearizable, None).await?;
-    let document = view.document::<P>(id.into())?.ok_or_else(session_ended)?;
-    let person: P = document.read()?;
-    check_current_password(&call, id, &person, given.current_password).await?;
-    let operation = DocumentOperation::Perform(json_text(&P::set_password(salted_hash(&call, new).await?)));
+    let person = view.stored::<P>(id)?.ok_or_else(session_ended)?;
+    check_current_password(&call, id, &person.content, given.current_password).await?;
+    let action = P::set_password(salted_hash(&call, new).await?);
     // If staff have reset the password in the meantime, the reset wins.
-    let written = write_unkeyed::<P>(&call, Some(id), Some(document.version), operation).await;
+    let written = call.write_once(person.request(&action)).await;
     let written =
         written.map_err(|problem| if problem.code == Code::VersionMismatch { session_ended() } else { problem })?;
-    begin::<P>(&mut call, id, written_document(&written)?.read()?, Success::Ok).await
+    begin::<P>(&mut call, id, written_document(&written)?.read()?).await
 }
 
 /// Precedes every change of the ways in which a customer signs in, for which an access token is not

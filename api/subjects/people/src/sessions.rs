@@ -7,9 +7,9 @@ use agora_api_base::{
     endpoint::{Call, Endpoint},
     request::{headers::Reading, query::Query},
     response::{
-        problem::{ApiResult, Success},
-        reply::Reply,
+        problem::ApiResult,
         schema::{about, id},
+        typed::Json,
     },
 };
 use agora_domain::{
@@ -32,10 +32,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Lists the sessions of all staff, or of one member, oldest first.")
             .reads(&["staff_id", "limit", "cursor"])
             .describes(parameter),
-        Endpoint::get(ONE, Access::Shop, "getSession", read)
-            .needs(Permission::StaffRead)
-            .about("Returns a session.")
-            .returns::<SessionView>(),
+        Endpoint::get(ONE, Access::Shop, "getSession", read).needs(Permission::StaffRead).about("Returns a session."),
         documents::delete::<Session>(ONE, "deleteSession")
             .needs(Permission::StaffWrite)
             .about("Ends a session, if `If-Match` names its version. Use `*` for any version."),
@@ -73,12 +70,11 @@ impl SessionView {
 }
 
 /// The response depends on the member of staff, too, so it is never `304 Not Modified`.
-async fn read(call: Call) -> ApiResult<Reply> {
-    let id = documents::path_id::<Session>(&call)?;
+async fn read(call: Call, id: DocumentId<Session>) -> ApiResult<Json<SessionView>> {
     let view = call.view(Reading::One).await?;
     let document = documents::find(&view, id)?;
-    let reply = Reply::json(Success::Ok, &SessionView::read(&view, &document)?).version(document.version);
-    Ok(reply.read(view.index(), view.staleness()))
+    let reply = Json::new(&SessionView::read(&view, &document)?).version(document.version);
+    Ok(reply.read(&view))
 }
 
 /// The list that `staff_id` selects.

@@ -3,11 +3,11 @@
 use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
     access::{auth::Access, identity::read, person::session_ended},
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, JsonBody},
     request::body::Nothing,
     response::{
-        problem::{ApiResult, Code, Success},
-        reply::Reply,
+        problem::{ApiResult, Code},
+        typed::Json,
     },
     shared::settings::settings_in,
 };
@@ -24,8 +24,7 @@ use crate::{
     first_owner::verify_staff,
     second_factor::demand_code,
     session_steps::{
-        AccessTokenView, Credentials, DescribedPerson, PasswordChange, begin, change_password, refresh, sign_out,
-        sign_out_everywhere,
+        AccessTokenView, Credentials, DescribedPerson, begin, change_password, refresh, sign_out, sign_out_everywhere,
     },
 };
 
@@ -33,32 +32,21 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::sign_in("/api/v2/auth/login", "signIn", sign_in)
             .about("Signs in a member of staff. After several wrong passwords, the next attempt has to wait.")
-            .body::<Credentials>()
-            .may_fail_with(&[Code::MfaRequired])
-            .returns::<SignedInStaffView>(),
+            .may_fail_with(&[Code::MfaRequired]),
         Endpoint::sign_in("/api/v2/auth/refresh", "refreshSession", refresh::<Staff>)
-            .about("Returns a new access token for the session in the cookie.")
-            .body::<Nothing>()
-            .returns::<SignedInStaffView>(),
+            .about("Returns a new access token for the session in the cookie."),
         Endpoint::sign_in("/api/v2/auth/logout", "signOut", sign_out::<Staff>)
-            .about("Ends the session in the cookie.")
-            .body::<Nothing>()
-            .returns::<Nothing>(),
+            .about("Ends the session in the cookie."),
         Endpoint::sign_in("/api/v2/auth/logout-all", "signOutEverywhere", sign_out_everywhere::<Staff>)
-            .about("Ends all sessions of the member of staff whose session is in the cookie.")
-            .body::<Nothing>()
-            .returns::<Nothing>(),
+            .about("Ends all sessions of the member of staff whose session is in the cookie."),
         Endpoint::get("/api/v2/me", Access::Staff, "getMe", me)
-            .about("Returns who has signed in, and what this member of staff may do.")
-            .returns::<MeView>(),
+            .about("Returns who has signed in, and what this member of staff may do."),
         Endpoint::write(Method::POST, "/api/v2/me/password", "changePassword", change_password::<Staff>)
             .requires(Access::Staff)
             .about(
                 "Changes the password of the member of staff who has signed in. All other sessions end. If the response is \
                  lost, sign in with the new password.",
-            )
-            .body::<PasswordChange>()
-            .returns::<SignedInStaffView>(),
+            ),
     ]
 }
 
@@ -112,6 +100,7 @@ pub struct SignedInStaffView {
 impl DescribedPerson for Staff {
     type View = SignedInStaffView;
     type Addition = Vec<String>;
+    type Proof = Nothing;
 
     fn describe(
         self,
@@ -142,16 +131,15 @@ impl MeView {
     }
 }
 
-async fn me(call: Call) -> ApiResult<Reply> {
+async fn me(call: Call) -> ApiResult<Json<MeView>> {
     let id = call.caller.person()?;
     let view = read(&call.api, Consistency::Local, None).await?;
     let staff: Staff = view.content(id)?.ok_or_else(session_ended)?;
-    Ok(Reply::json(Success::Ok, &MeView::new(staff, id, &call, &view)?).read(view.index(), view.staleness()))
+    Ok(Json::new(&MeView::new(staff, id, &call, &view)?).read(&view))
 }
 
-async fn sign_in(mut call: Call) -> ApiResult<Reply> {
-    let given = Credentials::receive(&mut call).await?;
-    let (id, staff) = verify_staff(&mut call, given).await?;
+async fn sign_in(mut call: Call, JsonBody(given): JsonBody<Credentials>) -> ApiResult<Json<SignedInStaffView>> {
+    let (id, staff) = verify_staff(&mut call, given.checked()?).await?;
     demand_code(&call, id, &staff, None)?;
-    begin(&mut call, id, staff, Success::Ok).await
+    begin(&mut call, id, staff).await
 }

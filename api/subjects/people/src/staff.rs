@@ -12,26 +12,26 @@ use agora_api_base::{
         identity::read,
         tokens::readable_password,
     },
-    documents::{self, DocumentView, FieldChanges, change, json_text},
-    endpoint::{Call, Endpoint, odd_answer},
+    documents::{self, DocumentView, FieldChanges, write_expected},
+    endpoint::{Call, Endpoint, JsonBody, NoBody, written_document},
     kinds::{Addressee, Scene},
     request::{
-        body::{Nothing, parse, parse_or_empty},
+        body::Nothing,
         check::Check,
-        headers::{self, Reading},
+        headers::{Expected, Reading},
         inputs::{GivenEmail, GivenId, GivenPassword, Label, Omittable},
     },
     response::{
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
         text::Text,
+        typed::{Accepted, Created, Json},
     },
 };
 use agora_domain::{
-    AccountId, Answer, Change, Command, KeyRef, Uid,
+    AccountId, Change, KeyRef, Uid,
     buyers::Customer,
     command::NAME_CHARS_MAX,
-    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
+    document::{DocumentBody, DocumentId, DocumentRequest, ListKey},
     form,
     id::PrefixedId,
     people::{Actor, ApiKey, Permission, Role, Staff, StaffAction, StaffStatus},
@@ -60,9 +60,7 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::write(Method::POST, PATH, "createStaff", create)
             .needs(Permission::StaffWrite)
             .about("Creates a member of staff. Without `password` and `invite`, the response has a password, once.")
-            .may_fail_with(&[Code::MailUnavailable])
-            .body::<NewStaff>()
-            .creates::<WithPasswordView>(),
+            .may_fail_with(&[Code::MailUnavailable]),
         documents::list::<Staff>(PATH, "listStaff", |_| Ok(ListKey::ALL))
             .needs(Permission::StaffRead)
             .about("Lists the members of staff, oldest first.")
@@ -70,21 +68,14 @@ pub fn endpoints() -> Vec<Endpoint> {
         documents::read::<Staff>(ONE, "getStaff").needs(Permission::StaffRead).about("Returns a member of staff."),
         Endpoint::write(Method::PATCH, ONE, "changeStaff", patch)
             .needs(Permission::StaffWrite)
-            .about("Changes a member of staff, if `If-Match` names the version. `DISABLED` ends all sessions.")
-            .versioned()
-            .body::<StaffPatch>()
-            .returns::<ChangedStaffView>(),
+            .about("Changes a member of staff, if `If-Match` names the version. `DISABLED` ends all sessions."),
         Endpoint::write(Method::POST, "/api/v2/staff/{staff_id}/reset-password", "resetPassword", reset_password)
             .needs(Permission::StaffWrite)
-            .about("Replaces the password by a new one, which the response contains once, and ends all sessions.")
-            .optional_body::<Nothing>()
-            .returns::<WithPasswordView>(),
+            .about("Replaces the password by a new one, which the response contains once, and ends all sessions."),
         Endpoint::write(Method::POST, "/api/v2/staff/{staff_id}/invite", "inviteStaff", invite_again)
             .needs(Permission::StaffWrite)
             .about("Sends another invitation to a member who has not chosen a password yet.")
-            .optional_body::<Nothing>()
-            .may_fail_with(&[Code::MailUnavailable])
-            .starts::<Nothing>(),
+            .may_fail_with(&[Code::MailUnavailable]),
         Endpoint::get(
             "/api/v2/staff/{staff_id}/reset-customers",
             Access::Shop,
@@ -92,12 +83,10 @@ pub fn endpoints() -> Vec<Endpoint> {
             list_reset_customers,
         )
         .needs(Permission::StaffRead)
-        .about("Lists the customers whose password the member was the last to reset. Also needs `customers:read`.")
-        .returns::<ResetCustomers>(),
+        .about("Lists the customers whose password the member was the last to reset. Also needs `customers:read`."),
         Endpoint::get("/api/v2/roles", Access::Shop, "listRoles", roles)
             .needs(Permission::StaffRead)
-            .about("Lists all roles with their permissions.")
-            .returns::<Roles>(),
+            .about("Lists all roles with their permissions."),
     ]
 }
 
@@ -171,13 +160,12 @@ struct Roles {
     data: Vec<RoleView>,
 }
 
-async fn roles(_call: Call) -> ApiResult<Reply> {
+async fn roles(_call: Call) -> ApiResult<Json<Roles>> {
     let roles = Role::ALL.map(|role| RoleView { role, permissions: role.permissions().iter().collect() });
-    Ok(Reply::json(Success::Ok, &Roles { data: roles.into() }))
+    Ok(Json::new(&Roles { data: roles.into() }))
 }
 
-async fn create(mut call: Call) -> ApiResult<Reply> {
-    let given = parse::<NewStaff>(&call.body().await?)?;
+async fn create(call: Call, JsonBody(given): JsonBody<NewStaff>) -> ApiResult<Created<WithPasswordView>> {
     let mut check = Check::default();
     let email = check.read("/email", given.email);
     let name = check.read("/name", given.name);
@@ -219,25 +207,23 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
         identities: Vec::new(),
         is_first_owner,
     };
-    let operation = DocumentOperation::Create(json_text(&staff));
-    let request = DocumentRequest { kind: Staff::KIND.number, id: None, if_version: None, operation };
-    let written = call.write(Command::Document(request)).await?;
-    let Answer::Document(document) = &written.answer else { return Err(odd_answer(&written)) };
+    let written = call.write(DocumentRequest::create(&staff)).await?;
+    let document = written_document(&written)?;
     if let Some(mails) = mails {
         // After an error, a retry sends the invitation.
         invite(&call, &mails, document.id, &staff).await.map_err(Problem::after_write)?;
     }
-    let location = format!("{PATH}/{}", DocumentId::<Staff>::from(document.id));
+    let location = documents::location::<Staff>(&written, PATH)?;
     let view = WithPasswordView { staff: DocumentView::new(document, written.index)?, password: generated };
-    let reply = Reply::json(Success::Created, &view).version(document.version).at(location);
-    Ok(reply.written(written.index, written.replayed))
+    let reply = Created::new(&view).version(document.version).at(location);
+    Ok(reply.written(&written))
 }
 
 /// Sends one invitation for each idempotency key, besides another write under that key.
 async fn invite(call: &Call, mails: &Mails, id: Uid, staff: &Staff) -> ApiResult<Written> {
     let key = KeyRef { hash: invitation_key(call)?, fingerprint: id.0 };
     let mail = mails.to(Scene::Invitation, Addressee::Staff(id), &staff.email);
-    call.write_under(key, Command::Document(mail.create())).await
+    call.write_under(key, mail.create()).await
 }
 
 fn invitation_key(call: &Call) -> ApiResult<u128> {
@@ -255,9 +241,7 @@ fn check_invitable(staff: &Staff) -> ApiResult<()> {
     Ok(())
 }
 
-async fn invite_again(mut call: Call) -> ApiResult<Reply> {
-    let id = call.id::<DocumentId<Staff>>("staff_id")?;
-    let Nothing {} = parse_or_empty::<Nothing>(&call.body().await?)?;
+async fn invite_again(call: Call, id: DocumentId<Staff>, _: NoBody) -> ApiResult<Accepted<Nothing>> {
     let staff = below(&call, id).await?;
 
     let rows = call.api.shop.read_local()?;
@@ -268,7 +252,7 @@ async fn invite_again(mut call: Call) -> ApiResult<Reply> {
 
     let mails = Mails::for_write(&call.api, &rows, is_retry)?;
     let written = invite(&call, &mails, id.uid(), &staff).await?;
-    Ok(accepted_mail().written(written.index, written.replayed))
+    Ok(accepted_mail().written(&written))
 }
 
 /// Returns a new password twice: for the response, and to be hashed.
@@ -301,9 +285,12 @@ pub fn check_role(call: &Call, role: Role) -> ApiResult<()> {
     Err(Problem::new(Code::Forbidden, detail))
 }
 
-async fn patch(mut call: Call) -> ApiResult<Reply> {
-    let (id, expected) = (call.id::<DocumentId<Staff>>("staff_id")?, headers::if_match(&call.headers)?);
-    let given = parse::<StaffPatch>(&call.body().await?)?;
+async fn patch(
+    call: Call,
+    id: DocumentId<Staff>,
+    expected: Expected,
+    JsonBody(given): JsonBody<StaffPatch>,
+) -> ApiResult<Json<ChangedStaffView>> {
     let is_own = call.principal() == Principal::Staff(id.uid());
     if is_own && (given.role.0.is_some() || given.status.0.is_some() || given.account_id.0.is_some()) {
         let detail = "nobody can change their own role, status or account: ask another owner";
@@ -354,11 +341,11 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
         let [a, b, c, d, ..] = call.secret("sign-in epoch", "")?;
         changes.set("sign_in_epoch", Some(u32::from_be_bytes([a, b, c, d])));
     }
-    let operation = DocumentOperation::Patch(changes.done(check)?.into_json());
-    let written = change::<Staff>(&call, id, Some(&expected), operation).await?;
-    let Answer::Document(document) = &written.answer else { return Err(odd_answer(&written)) };
+    let request = DocumentRequest::patch::<Staff>(id.uid(), &changes.done(check)?);
+    let written = write_expected(&call, None, request, Some(&expected)).await?;
+    let document = written_document(&written)?;
     let view = ChangedStaffView { staff: DocumentView::new(document, written.index)?, api_keys, reset_customers };
-    Ok(Reply::json(Success::Ok, &view).version(document.version).written(written.index, written.replayed))
+    Ok(Json::new(&view).version(document.version).written(&written))
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -372,15 +359,14 @@ struct ResetCustomer {
     email: String,
 }
 
-async fn list_reset_customers(call: Call) -> ApiResult<Reply> {
-    let id = call.id::<DocumentId<Staff>>("staff_id")?;
+async fn list_reset_customers(call: Call, id: DocumentId<Staff>) -> ApiResult<Json<ResetCustomers>> {
     let view = call.view(Reading::Many).await?;
     documents::find(&view, id)?;
     if !call.may(Permission::CustomersRead) {
         return Err(Problem::new(Code::Forbidden, "this list also needs the permission customers:read"));
     }
     let body = ResetCustomers { data: customers_reset_by(&view, id, 0)? };
-    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+    Ok(Json::new(&body).read(&view))
 }
 
 /// Returns the customers whose password a member of staff was the last to reset.
@@ -422,14 +408,12 @@ fn keys_of(call: &Call, creator: DocumentId<Staff>) -> ApiResult<Vec<DocumentVie
     Ok(keys)
 }
 
-async fn reset_password(mut call: Call) -> ApiResult<Reply> {
-    let id = call.id::<DocumentId<Staff>>("staff_id")?;
-    let Nothing {} = parse_or_empty::<Nothing>(&call.body().await?)?;
+async fn reset_password(call: Call, id: DocumentId<Staff>, _: NoBody) -> ApiResult<Json<WithPasswordView>> {
     let staff = below(&call, id).await?;
     let (generated, password) = new_password(&call, &staff.email)?;
     let action = StaffAction::SetPassword { password_hash: salted_hash(&call, password).await? };
-    let written = change::<Staff>(&call, id, None, DocumentOperation::Perform(json_text(&action))).await?;
-    let Answer::Document(document) = &written.answer else { return Err(odd_answer(&written)) };
+    let written = call.write(DocumentRequest::perform::<Staff>(id.uid(), &action)).await?;
+    let document = written_document(&written)?;
     let view = WithPasswordView { staff: DocumentView::new(document, written.index)?, password: generated };
-    Ok(Reply::json(Success::Ok, &view).version(document.version).written(written.index, written.replayed))
+    Ok(Json::new(&view).version(document.version).written(&written))
 }

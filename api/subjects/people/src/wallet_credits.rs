@@ -1,25 +1,25 @@
 //! `/wallet-credits`: credits to wallets that need approval. `POST /wallets/{id}/adjust` creates them.
 
-use agora_actors::Consistency;
+use agora_actors::{Consistency, Written};
 use agora_api_base::{
     access::{auth::Access, identity},
-    documents::{self, DocumentView, json_text, path_id},
-    endpoint::{Call, Endpoint, written_document},
+    documents::{self, DocumentView},
+    endpoint::{Call, Endpoint, NoBody, OptionalBody, written_document},
     request::{
-        body::{Nothing, parse_or_empty},
         check::Check,
+        headers::{self, Reading},
         inputs::FreeText,
         parameters,
     },
     response::{
         page::PageView,
-        problem::{ApiResult, Success},
-        reply::Reply,
+        problem::ApiResult,
+        typed::{Json, TypedReply},
     },
     shared::approvals::{approval_rules, own_approval},
 };
 use agora_domain::{
-    document::{DocumentOperation, ListKey},
+    document::{DocumentId, DocumentRequest, ListKey},
     id::PrefixedId,
     payments::{CreditReview, CreditStatus, WalletCredit},
     people::Permission,
@@ -32,28 +32,26 @@ use serde_json::Value;
 pub const PATH: &str = "/api/v2/wallet-credits";
 
 pub fn endpoints() -> Vec<Endpoint> {
-    let step = |path, operation, read: fn(&[u8], String) -> ApiResult<CreditReview>| {
-        Endpoint::write(Method::POST, path, operation, move |call| review(call, read)).returns::<WalletCreditView>()
-    };
     vec![
         Endpoint::get(PATH, Access::Shop, "listWalletCredits", list)
             .needs(Permission::CustomersRead)
             .about("Lists the credits to wallets that have needed approval, newest first.")
             .reads(&["status_in", "limit", "cursor"])
-            .describes(parameter)
-            .returns::<PageView<WalletCreditView>>(),
-        documents::read::<WalletCredit>("/api/v2/wallet-credits/{wallet_credit_id}", "getWalletCredit")
+            .describes(parameter),
+        Endpoint::get("/api/v2/wallet-credits/{wallet_credit_id}", Access::Shop, "getWalletCredit", read)
             .needs(Permission::CustomersRead)
-            .about("Returns a credit to a wallet that has needed approval.")
-            .returns::<WalletCreditView>(),
-        step("/api/v2/wallet-credits/{wallet_credit_id}/approve", "approveWalletCredit", approval)
+            .about("Returns a credit to a wallet that has needed approval."),
+        Endpoint::write(
+            Method::POST,
+            "/api/v2/wallet-credits/{wallet_credit_id}/approve",
+            "approveWalletCredit",
+            approve,
+        )
+        .needs(Permission::RefundsApprove)
+        .about("Approves a credit that another person has requested, and adds it to the wallet."),
+        Endpoint::write(Method::POST, "/api/v2/wallet-credits/{wallet_credit_id}/reject", "rejectWalletCredit", reject)
             .needs(Permission::RefundsApprove)
-            .about("Approves a credit that another person has requested, and adds it to the wallet.")
-            .optional_body::<Nothing>(),
-        step("/api/v2/wallet-credits/{wallet_credit_id}/reject", "rejectWalletCredit", rejection)
-            .needs(Permission::RefundsApprove)
-            .about("Rejects a credit that waits for approval.")
-            .optional_body::<CreditRejection>(),
+            .about("Rejects a credit that waits for approval."),
     ]
 }
 
@@ -72,10 +70,10 @@ pub struct WalletCreditView {
     account_name: Option<String>,
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
+async fn list(call: Call) -> ApiResult<Json<PageView<WalletCreditView>>> {
     let statuses = call.query()?.read_choices("status_in", &CreditStatus::ALL, CreditStatus::as_str)?;
     let keys = if statuses.is_empty() { vec![ListKey::ALL] } else { statuses.iter().map(|one| one.list()).collect() };
-    documents::merged_page::<WalletCredit, _>(&call, &keys, true, |view, document| {
+    documents::merged_page_of::<WalletCredit, _>(&call, &keys, true, |view, document| {
         let credit: WalletCredit = document.read()?;
         let account_name = view.customer_name(credit.account_id)?;
         let credit = DocumentView::with(credit, document, document.index);
@@ -84,8 +82,27 @@ async fn list(call: Call) -> ApiResult<Reply> {
     .await
 }
 
-fn approval(body: &[u8], by: String) -> ApiResult<CreditReview> {
-    parse_or_empty::<Nothing>(body).map(|_| CreditReview::Approve { by })
+async fn read(call: Call, id: DocumentId<WalletCredit>) -> ApiResult<Json<WalletCreditView>> {
+    let view = call.view(Reading::One).await?;
+    let document = documents::find(&view, id)?;
+    if headers::has_already(&call.headers, document.version) {
+        return Ok(Json::not_modified(document.version).read(&view));
+    }
+
+    let credit = DocumentView::new(&document, document.index)?;
+    Ok(Json::new(&WalletCreditView { credit, account_name: None }).version(document.version).read(&view))
+}
+
+async fn approve(call: Call, id: DocumentId<WalletCredit>, _: NoBody) -> ApiResult<Json<WalletCreditView>> {
+    let by = call.principal().public_name();
+    let view = identity::read(&call.api, Consistency::Linearizable, None).await?;
+    let credit = view.content::<WalletCredit>(id.uid())?;
+    if credit.is_some_and(|credit| credit.is_requested_by(&by)) && !approval_rules(&call, &view)?.may_approve_own() {
+        return Err(own_approval("credit"));
+    }
+    drop(view);
+
+    show_written(&call.write(DocumentRequest::perform::<WalletCredit>(id.uid(), &CreditReview::Approve { by })).await?)
 }
 
 #[derive(Default, Deserialize, JsonSchema)]
@@ -94,26 +111,19 @@ struct CreditRejection {
     reason: Option<FreeText>,
 }
 
-fn rejection(body: &[u8], by: String) -> ApiResult<CreditReview> {
+async fn reject(
+    call: Call,
+    id: DocumentId<WalletCredit>,
+    OptionalBody(given): OptionalBody<CreditRejection>,
+) -> ApiResult<Json<WalletCreditView>> {
     let mut check = Check::default();
-    let reason = check.read("/reason", parse_or_empty::<CreditRejection>(body)?.reason.unwrap_or_default());
-    Ok(check.done(reason.map(|reason| CreditReview::Reject { by, reason }))?)
+    let reason = check.read("/reason", given.reason.unwrap_or_default());
+    let review = CreditReview::Reject { by: call.principal().public_name(), reason: check.done(reason)? };
+    show_written(&call.write(DocumentRequest::perform::<WalletCredit>(id.uid(), &review)).await?)
 }
 
-async fn review(mut call: Call, read: fn(&[u8], String) -> ApiResult<CreditReview>) -> ApiResult<Reply> {
-    let id = path_id::<WalletCredit>(&call)?;
-    let review = read(&call.body().await?, call.principal().public_name())?;
-    if let CreditReview::Approve { by } = &review {
-        let view = identity::read(&call.api, Consistency::Linearizable, None).await?;
-        let credit = view.content::<WalletCredit>(id.uid())?;
-        if credit.is_some_and(|credit| credit.is_requested_by(by)) && !approval_rules(&call, &view)?.may_approve_own() {
-            return Err(own_approval("credit"));
-        }
-    }
-    let written = documents::change(&call, id, None, DocumentOperation::Perform(json_text(&review))).await?;
-
-    let document = written_document(&written)?;
-    let credit = DocumentView::with(document.read()?, document, written.index);
-    let reply = Reply::json(Success::Ok, &WalletCreditView { credit, account_name: None });
-    Ok(reply.version(document.version).written(written.index, written.replayed))
+pub fn show_written<const STATUS: u16>(written: &Written) -> ApiResult<TypedReply<WalletCreditView, STATUS>> {
+    let document = written_document(written)?;
+    let credit = DocumentView::new(document, written.index)?;
+    Ok(TypedReply::new(&WalletCreditView { credit, account_name: None }).version(document.version).written(written))
 }

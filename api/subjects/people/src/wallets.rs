@@ -2,25 +2,24 @@
 
 use agora_api_base::{
     access::{auth::Access, permissions::OpenTo},
-    documents::show_written,
-    endpoint::{Call, Endpoint, odd_answer},
+    documents,
+    endpoint::{Call, Endpoint, SentBody, odd_answer},
     request::{
-        body::parse,
         check::Check,
         headers::{self, Reading},
         inputs::FreeText,
     },
     response::{
         money::{GivenMoney, MoneyView},
-        problem::{ApiResult, FieldError, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, FieldError, Problem},
         schema::{about, currency},
         text::Text,
+        typed::{Json, OrPending},
     },
 };
 use agora_domain::{
-    Account, AccountId, Answer, Command, Currency, Money, account::Wallet, document::DocumentId, id::PrefixedId,
-    money::AMOUNT_MINOR_MAX, payments::WalletCredit, people::Permission,
+    Account, AccountId, Answer, Command, Currency, Money, account::Wallet, id::PrefixedId, money::AMOUNT_MINOR_MAX,
+    payments::WalletCredit, people::Permission,
 };
 use http::Method;
 use schemars::JsonSchema;
@@ -37,14 +36,10 @@ pub fn endpoints() -> Vec<Endpoint> {
             .for_one_account()
             .about("Returns the wallets of an account. `currency` selects the amounts at the top level.")
             .reads(&["currency"])
-            .describes(parameter)
-            .returns::<AccountWalletView>(),
+            .describes(parameter),
         Endpoint::write(Method::POST, "/api/v2/wallets/{account_id}/adjust", "adjustWallet", adjust)
             .needs(Permission::WalletsWrite)
-            .about("Adds an amount to a wallet, or withdraws it if it is negative.")
-            .body::<WalletAdjustment>()
-            .returns::<AccountWalletView>()
-            .or_pending::<WalletCreditView>(),
+            .about("Adds an amount to a wallet, or withdraws it if it is negative."),
     ]
 }
 
@@ -141,7 +136,7 @@ impl AccountWalletView {
     }
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
+async fn read(call: Call) -> ApiResult<Json<AccountWalletView>> {
     let id = call.account_id()?;
     let query = call.query()?;
     let currency = query.read("currency", "three capital letters such as CNY", |text| text.parse::<Currency>().ok())?;
@@ -149,28 +144,30 @@ async fn read(call: Call) -> ApiResult<Reply> {
     let account = view.account(id)?;
     let account = account.ok_or_else(|| Problem::not_found(AccountId::KIND, id.to_string()))?;
     let reply = if headers::has_already(&call.headers, account.version) {
-        Reply::not_modified(account.version)
+        Json::not_modified(account.version)
     } else {
         let body = AccountWalletView::new(&account, currency, account.index);
-        Reply::json(Success::Ok, &body).version(account.version)
+        Json::new(&body).version(account.version)
     };
-    Ok(reply.read(view.index(), view.staleness()))
+    Ok(reply.read(&view))
 }
 
-async fn adjust(mut call: Call) -> ApiResult<Reply> {
+async fn adjust(
+    call: Call,
+    sent: ApiResult<SentBody<WalletAdjustment>>,
+) -> ApiResult<OrPending<Json<AccountWalletView>, WalletCreditView>> {
     let id = call.account_id()?;
-    let body = call.body().await?;
-    let command = parse::<WalletAdjustment>(&body)?.into_command(id)?;
+    let command = sent?.parse()?.into_command(id)?;
     let Command::AdjustWallet { amount, .. } = &command else {
         return Err(Problem::invalid(FieldError::body("", "INVALID", "not an adjustment of a wallet")));
     };
     let currency = amount.currency;
     let written = call.write(command).await?;
-    if let Answer::Document(credit) = &written.answer {
-        let location = format!("{}/{}", wallet_credits::PATH, DocumentId::<WalletCredit>::from(credit.id));
-        return Ok(show_written::<WalletCredit>(&written, credit, Success::Accepted)?.at(location));
+    if let Answer::Document(_) = &written.answer {
+        let location = documents::location::<WalletCredit>(&written, wallet_credits::PATH)?;
+        return Ok(OrPending::Pending(wallet_credits::show_written(&written)?.at(location)));
     }
     let Answer::Account(account) = &written.answer else { return Err(odd_answer(&written)) };
-    let reply = Reply::json(Success::Ok, &AccountWalletView::new(account, Some(currency), written.index));
-    Ok(reply.version(account.version).written(written.index, written.replayed))
+    let reply = Json::new(&AccountWalletView::new(account, Some(currency), written.index));
+    Ok(OrPending::Done(reply.version(account.version).written(&written)))
 }

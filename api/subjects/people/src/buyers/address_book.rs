@@ -3,13 +3,12 @@
 
 use agora_api_base::{
     access::auth::Access,
-    documents::{change, json_text},
-    endpoint::{Call, Endpoint, written_document},
-    request::{body::parse, check::Check, headers::Reading},
+    endpoint::{Call, Endpoint, JsonBody, written_document},
+    request::{check::Check, headers::Reading},
     response::{
-        problem::{ApiResult, Success},
-        reply::Reply,
+        problem::ApiResult,
         schema::{about, string},
+        typed::{Json, TypedReply},
     },
     shared::postal_address::AddressBody,
 };
@@ -17,7 +16,7 @@ use agora_domain::{
     address::Address,
     buyers::{Customer, CustomerAction, SavedAddress},
     command::CODE_CHARS_MAX,
-    document::DocumentOperation,
+    document::DocumentRequest,
     people::Permission,
 };
 use http::Method;
@@ -35,40 +34,29 @@ const ONE_FOR_STAFF: &str = "/api/v2/customers/{account_id}/addresses/{address_i
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get(PATH, Access::Customer, "listMyAddresses", read)
-            .about("Lists the customer's addresses, the default first.")
-            .returns::<AddressBookView>(),
-        Endpoint::write(Method::POST, PATH, "addMyAddress", save)
+            .about("Lists the customer's addresses, the default first."),
+        Endpoint::write(Method::POST, PATH, "addMyAddress", save::<201>)
             .requires(Access::Customer)
-            .about("Adds an address. The first one becomes the default.")
-            .body::<AddressToSave>()
-            .creates::<AddressBookView>(),
-        Endpoint::write(Method::PUT, ONE, "replaceMyAddress", save)
+            .about("Adds an address. The first one becomes the default."),
+        Endpoint::write(Method::PUT, ONE, "replaceMyAddress", save::<200>)
             .requires(Access::Customer)
             .about("Replaces an address. Orders keep the address with which they were placed.")
-            .describes(parameter)
-            .body::<AddressToSave>()
-            .returns::<AddressBookView>(),
+            .describes(parameter),
         Endpoint::write(Method::DELETE, ONE, "deleteMyAddress", remove)
             .requires(Access::Customer)
             .about("Removes an address.")
-            .describes(parameter)
-            .returns::<AddressBookView>(),
-        Endpoint::write(Method::POST, "/api/v2/customers/{account_id}/addresses", "addCustomerAddress", save)
+            .describes(parameter),
+        Endpoint::write(Method::POST, "/api/v2/customers/{account_id}/addresses", "addCustomerAddress", save::<201>)
             .needs(Permission::CustomersWrite)
-            .about("Adds an address to those of a customer. The first one becomes the default.")
-            .body::<AddressToSave>()
-            .creates::<AddressBookView>(),
-        Endpoint::write(Method::PUT, ONE_FOR_STAFF, "replaceCustomerAddress", save)
+            .about("Adds an address to those of a customer. The first one becomes the default."),
+        Endpoint::write(Method::PUT, ONE_FOR_STAFF, "replaceCustomerAddress", save::<200>)
             .needs(Permission::CustomersWrite)
             .about("Replaces an address of a customer. Orders keep the address with which they were placed.")
-            .describes(parameter)
-            .body::<AddressToSave>()
-            .returns::<AddressBookView>(),
+            .describes(parameter),
         Endpoint::write(Method::DELETE, ONE_FOR_STAFF, "deleteCustomerAddress", remove)
             .needs(Permission::CustomersWrite)
             .about("Removes an address of a customer.")
-            .describes(parameter)
-            .returns::<AddressBookView>(),
+            .describes(parameter),
     ]
 }
 
@@ -112,14 +100,16 @@ struct AddressBookView {
     data: Vec<SavedAddressView>,
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
+async fn read(call: Call) -> ApiResult<Json<AddressBookView>> {
     let view = call.view(Reading::One).await?;
     let body = AddressBookView { id: None, data: SavedAddressView::all(&call, own_customer(&call, &view)?.addresses) };
-    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+    Ok(Json::new(&body).read(&view))
 }
 
-async fn save(mut call: Call) -> ApiResult<Reply> {
-    let given = parse::<AddressToSave>(&call.body().await?)?;
+async fn save<const STATUS: u16>(
+    call: Call,
+    JsonBody(given): JsonBody<AddressToSave>,
+) -> ApiResult<TypedReply<AddressBookView, STATUS>> {
     let mut check = Check::default();
     let address = check.read("/address", given.address);
     let (address, id) =
@@ -130,7 +120,7 @@ async fn save(mut call: Call) -> ApiResult<Reply> {
     write(&call, CustomerAction::SaveAddress { id, address, is_default: given.is_default.unwrap_or(false) }).await
 }
 
-async fn remove(call: Call) -> ApiResult<Reply> {
+async fn remove(call: Call) -> ApiResult<Json<AddressBookView>> {
     write(&call, CustomerAction::RemoveAddress { id: address_id(&call) }).await
 }
 
@@ -139,16 +129,17 @@ fn address_id(call: &Call) -> String {
     call.param("address_id").chars().take(CODE_CHARS_MAX).collect()
 }
 
-async fn write(call: &Call, action: CustomerAction) -> ApiResult<Reply> {
+async fn write<const STATUS: u16>(
+    call: &Call,
+    action: CustomerAction,
+) -> ApiResult<TypedReply<AddressBookView, STATUS>> {
     let written = if call.caller.is_buyer() {
-        let operation = DocumentOperation::Perform(json_text(&action));
-        change::<Customer>(call, call.caller.person()?.into(), None, operation).await?
+        call.write(DocumentRequest::perform::<Customer>(call.caller.person()?, &action)).await?
     } else {
         perform(call, call.account_id()?, &action, &action).await?
     };
     let customer: Customer = written_document(&written)?.read()?;
     let id = matches!(action, CustomerAction::SaveAddress { id: None, .. }).then(|| customer.newest_address_id());
-    let success = if id.is_some() { Success::Created } else { Success::Ok };
     let body = AddressBookView { id, data: SavedAddressView::all(call, customer.addresses) };
-    Ok(Reply::json(success, &body).written(written.index, written.replayed))
+    Ok(TypedReply::new(&body).written(&written))
 }

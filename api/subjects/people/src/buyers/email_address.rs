@@ -13,22 +13,20 @@ use agora_api_base::{
         mail_links::{LinkPurpose, holder_of},
         person::session_ended,
     },
-    endpoint::{Call, Endpoint, written_document},
+    endpoint::{Call, Endpoint, JsonBody, NoBody, written_document},
     kinds::{Addressee, Notification, Scene},
-    request::{
-        body::{Nothing, parse, parse_or_empty},
-        check::Check,
-    },
+    request::{body::Nothing, check::Check},
     response::{
-        problem::{ApiResult, Code, Details, FieldError, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Details, FieldError, Problem},
+        typed::{Accepted, Json},
     },
     shared::buyers::{cart_access::check_not_disabled, check_buyer_email},
 };
 use agora_domain::{
-    Command, Document,
+    Command,
     buyers::{Customer, CustomerAction},
-    document::DocumentRequest,
+    document::{DocumentRequest, Stored},
+    id::PrefixedId,
 };
 use http::Method;
 use schemars::JsonSchema;
@@ -38,7 +36,7 @@ use serde_json::json;
 use super::profile::{ProfileView, own_customer};
 use crate::{
     buyers::registration::SignedInCustomerView,
-    mails::{Mails, accepted_mail, action_on, busy_account},
+    mails::{Mails, accepted_mail, busy_account},
     session_steps::{begin, confirm_customer},
 };
 
@@ -46,24 +44,16 @@ pub fn endpoints() -> Vec<Endpoint> {
     let endpoints = [
         Endpoint::write(Method::POST, "/api/v2/auth/verify-email", "requestEmailVerification", request_verification)
             .about("Sends the customer another link that verifies the address.")
-            .optional_body::<Nothing>()
-            .may_fail_with(&[Code::MailUnavailable])
-            .starts::<Nothing>(),
+            .may_fail_with(&[Code::MailUnavailable]),
         Endpoint::write(Method::POST, "/api/v2/auth/verify-email/confirm", "confirmEmailVerification", verify)
             .about("Verifies the address of the customer who has signed in, with the link that it was sent.")
-            .body::<MailLink>()
-            .may_fail_with(&[Code::LinkExpired])
-            .returns::<ProfileView>(),
+            .may_fail_with(&[Code::LinkExpired]),
         Endpoint::write(Method::POST, "/api/v2/auth/customer/email", "requestEmailChange", request_change)
             .about("Sends a link to a new address. The old one remains until the link is used.")
-            .body::<EmailChange>()
-            .may_fail_with(&[Code::MailUnavailable])
-            .starts::<Nothing>(),
+            .may_fail_with(&[Code::MailUnavailable]),
         Endpoint::write(Method::POST, "/api/v2/auth/customer/email/confirm", "confirmEmailChange", change)
             .about("Changes the address with its link, notifies the old one, ends all sessions and begins a new one.")
-            .body::<MailLink>()
-            .may_fail_with(&[Code::LinkExpired])
-            .returns::<SignedInCustomerView>(),
+            .may_fail_with(&[Code::LinkExpired]),
     ];
     endpoints.map(|endpoint| endpoint.requires(Access::Customer)).into()
 }
@@ -92,10 +82,10 @@ async fn send(
     mails: &Mails,
     mail: Notification,
     change: Option<DocumentRequest>,
-) -> ApiResult<Reply> {
+) -> ApiResult<Accepted<Nothing>> {
     let mail = mails.limited_by_mailbox(view, mail)?.ok_or_else(|| mails.too_many())?;
     match call.write_once(Command::Documents(change.into_iter().chain([mail.create()]).collect())).await {
-        Ok(written) => Ok(accepted_mail().written(written.index, false)),
+        Ok(written) => Ok(accepted_mail().written_at(written.index, false)),
         Err(problem) if problem.code == Code::DuplicateExternalId => Err(mails.too_many()),
         Err(problem) => {
             mails.release(&mail);
@@ -104,23 +94,21 @@ async fn send(
     }
 }
 
-/// Returns the customer of the link in the body.
+/// Returns the customer of a link.
 ///
 /// # Errors
 /// 403 unless that is the one who has signed in.
-async fn own_link(call: &mut Call, purpose: LinkPurpose) -> ApiResult<(ReadView, Document, Customer)> {
-    let MailLink { token } = parse(&call.body().await?)?;
+async fn own_link(call: &Call, purpose: LinkPurpose, token: &str) -> ApiResult<(ReadView, Stored<Customer>)> {
     let view = read(&call.api, Consistency::Linearizable, None).await?;
-    let (document, customer) = holder_of::<Customer>(&call.api, &view, purpose, &token)?;
+    let (document, _) = holder_of::<Customer>(&call.api, &view, purpose, token)?;
     if document.id != call.caller.person()? {
         let problem = Problem::new(Code::Forbidden, "the link belongs to another account: sign in to that one");
         return Err(problem.with(Details::Coded(json!({"reason": "OTHER_ACCOUNT"}))));
     }
-    Ok((view, document, customer))
+    Ok((view, Stored::of(&document)?))
 }
 
-async fn request_verification(mut call: Call) -> ApiResult<Reply> {
-    let Nothing {} = parse_or_empty(&call.body().await?)?;
+async fn request_verification(call: Call, _: NoBody) -> ApiResult<Accepted<Nothing>> {
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     let (mails, customer) = (Mails::new(&call.api, &view)?, own_customer(&call, &view)?);
     if customer.email_verified {
@@ -132,24 +120,21 @@ async fn request_verification(mut call: Call) -> ApiResult<Reply> {
     send(&call, &view, &mails, mails.to_customer(Scene::VerifyEmail, &customer), None).await
 }
 
-async fn verify(mut call: Call) -> ApiResult<Reply> {
-    let (view, document, _) = own_link(&mut call, LinkPurpose::Verification).await?;
-    let request = action_on::<Customer>(&document, &CustomerAction::VerifyEmail);
-    let written = call.write_once(Command::Document(request)).await.map_err(busy_account)?;
+async fn verify(call: Call, JsonBody(link): JsonBody<MailLink>) -> ApiResult<Json<ProfileView>> {
+    let (view, customer) = own_link(&call, LinkPurpose::Verification, &link.token).await?;
+    let written = call.write_once(customer.request(&CustomerAction::VerifyEmail)).await.map_err(busy_account)?;
     let body = ProfileView::new(&call, &view, written_document(&written)?.read()?)?;
-    Ok(Reply::json(Success::Ok, &body).written(written.index, false))
+    Ok(Json::new(&body).written_at(written.index, false))
 }
 
 /// Whether the new address is taken or blocked is told only to somebody who has its link.
-async fn request_change(mut call: Call) -> ApiResult<Reply> {
-    let given = parse::<EmailChange>(&call.body().await?)?;
+async fn request_change(call: Call, JsonBody(given): JsonBody<EmailChange>) -> ApiResult<Accepted<Nothing>> {
     let mut check = Check::default();
     let email = check_buyer_email(&mut check, &given.email);
     let (email, id) = (check.done(email)?, call.caller.person()?);
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     let mails = Mails::new(&call.api, &view)?;
-    let document = view.document::<Customer>(id.into())?.ok_or_else(session_ended)?;
-    let customer: Customer = document.read()?;
+    let customer = view.stored::<Customer>(id)?.ok_or_else(session_ended)?;
     if customer.email.as_ref() == Some(&email) {
         return Err(Problem::invalid(FieldError::body("/email", "INVALID", "is the current address")));
     }
@@ -157,22 +142,22 @@ async fn request_change(mut call: Call) -> ApiResult<Reply> {
     // Like a registration, this sends mail to any address.
     call.api.limits.count_new_account(call.network)?;
     let mail = mails.to(Scene::ChangeEmail, Addressee::Customer(customer.account_id), &email);
-    let request = action_on::<Customer>(&document, &CustomerAction::RequestEmail { email });
+    let request = customer.request(&CustomerAction::RequestEmail { email });
     send(&call, &view, &mails, mail, Some(request)).await
 }
 
-async fn change(mut call: Call) -> ApiResult<Reply> {
-    let (view, document, customer) = own_link(&mut call, LinkPurpose::NewAddress).await?;
+async fn change(mut call: Call, JsonBody(link): JsonBody<MailLink>) -> ApiResult<Json<SignedInCustomerView>> {
+    let (view, customer) = own_link(&call, LinkPurpose::NewAddress, &link.token).await?;
     let new_email = customer.new_email.as_deref().unwrap_or_default();
     check_not_disabled(&view, new_email)?;
     let guests = GuestMove::of(&view, &customer, new_email)?;
     let action = CustomerAction::ChangeEmail { kept: guests.kept, revoked_index: guests.revoked_index };
-    let mut requests = vec![action_on::<Customer>(&document, &action)];
+    let mut requests = vec![customer.request(&action)];
     requests.extend(guests.requests);
     if let Some(mails) = Mails::available(&call.api, &view)?.filter(|_| customer.email.is_some()) {
         let notice = mails.to_customer(Scene::EmailChanged, &customer);
         // The new address is typed text, and an unverified old one may be anybody's.
-        let shown = if customer.is_known_to_shop() { customer.new_email } else { Some(String::new()) };
+        let shown = if customer.is_known_to_shop() { customer.new_email.clone() } else { Some(String::new()) };
         requests.push(Notification { detail: shown, ..notice }.create());
     }
     drop(view);
@@ -183,5 +168,5 @@ async fn change(mut call: Call) -> ApiResult<Reply> {
         }
         _ => busy_account(problem),
     })?;
-    begin::<Customer>(&mut call, document.id, written_document(&written)?.read()?, Success::Ok).await
+    begin::<Customer>(&mut call, customer.id.uid(), written_document(&written)?.read()?).await
 }

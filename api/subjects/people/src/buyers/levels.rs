@@ -10,6 +10,7 @@ use agora_api_base::{
     response::problem::ApiResult,
 };
 use agora_domain::{
+    ErrorText,
     buyers::{CustomerLevel, CustomerLevels, LEVELS_MAX},
     command::{CODE_CHARS_MAX, NAME_CHARS_MAX},
     people::Permission,
@@ -64,8 +65,8 @@ impl LevelsPatch {
 fn read_levels(check: &mut Check, given: Vec<LevelBody>) -> Vec<CustomerLevel> {
     let mut levels: Vec<CustomerLevel> = Vec::new();
     if given.len() > LEVELS_MAX {
-        let message = format_args!("must have at most {LEVELS_MAX} levels, has {}", given.len());
-        check.wrong("/levels", "TOO_MANY", message);
+        let message = ErrorText::new("must have at most {max} levels, has {count}");
+        check.wrong("/levels", "TOO_MANY", message.with("max", LEVELS_MAX).with("count", given.len()));
         return levels;
     }
     for (row, LevelBody { code, name, min_growth }) in given.into_iter().enumerate() {

@@ -8,23 +8,19 @@ use agora_api_base::{
         mail_links::{ALL_ORDERS, LinkPurpose, holder_of},
         order_tokens::order_token,
     },
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, NoBody, SentBody},
     kinds::{Notification, Scene},
-    request::{
-        body::{Nothing, parse, parse_or_empty},
-        check::Check,
-        inputs::GivenOrder,
-    },
+    request::{body::Nothing, check::Check, inputs::GivenOrder},
     response::{
         money::MoneyView,
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
         time::Time,
+        typed::{Accepted, Json},
     },
     shared::buyers::check_buyer_email,
 };
 use agora_domain::{
-    AccountId, Command, Order, OrderId,
+    AccountId, Order, OrderId,
     buyers::{Customer, CustomerStatus, Registration},
     form,
     id::PrefixedId,
@@ -45,20 +41,14 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::sign_in("/api/v2/auth/order-link", "requestOrderLink", send_link)
             .about("Sends the link of an order, or of all orders of a guest, to the address that has placed it.")
-            .body::<OrderLinkRequest>()
-            .may_fail_with(&[Code::MailUnavailable])
-            .starts::<Nothing>(),
+            .may_fail_with(&[Code::MailUnavailable]),
         Endpoint::sign_in("/api/v2/auth/order-link/confirm", "openOrderLink", list)
             .about("Lists the orders of the guest who was sent this link, with their tokens.")
-            .body::<MailLink>()
-            .may_fail_with(&[Code::LinkExpired])
-            .returns::<GuestOrders>(),
+            .may_fail_with(&[Code::LinkExpired]),
         Endpoint::write(Method::POST, "/api/v2/orders/{order_no}/payment-link/send", "sendPaymentLink", send_to_pay)
             .needs(Permission::OrdersWrite)
             .about("Sends the buyer an e-mail with the order, and the link with which to pay it in any browser.")
-            .optional_body::<Nothing>()
-            .may_fail_with(&[Code::MailUnavailable, Code::InvalidTransition])
-            .starts::<Nothing>(),
+            .may_fail_with(&[Code::MailUnavailable, Code::InvalidTransition]),
     ]
 }
 
@@ -127,9 +117,9 @@ pub fn link_to_orders(
     Ok(Some(Notification { order_id: Some(*order), detail, ..mails.to_customer(Scene::OrderLink, customer) }))
 }
 
-async fn send_link(mut call: Call) -> ApiResult<Reply> {
+async fn send_link(call: Call, sent: ApiResult<SentBody<OrderLinkRequest>>) -> ApiResult<Accepted<Nothing>> {
     call.count_write()?;
-    let given = parse::<OrderLinkRequest>(&call.body().await?)?;
+    let given = sent?.parse()?;
     let mut check = Check::default();
     let email = check_buyer_email(&mut check, &given.email);
     let (email, number) = (check.done(email)?, bare_number(&given.order_no));
@@ -147,9 +137,7 @@ async fn send_link(mut call: Call) -> ApiResult<Reply> {
     Ok(accepted_mail())
 }
 
-async fn send_to_pay(mut call: Call) -> ApiResult<Reply> {
-    let id = call.order_in_path()?;
-    let Nothing {} = parse_or_empty(&call.body().await?)?;
+async fn send_to_pay(call: Call, id: OrderId, _: NoBody) -> ApiResult<Accepted<Nothing>> {
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     let order = view.order(id)?.ok_or_else(|| Problem::not_found(OrderId::KIND, id.number()))?;
     let refused = |detail: &'static str| Problem::new(Code::InvalidTransition, detail);
@@ -161,14 +149,14 @@ async fn send_to_pay(mut call: Call) -> ApiResult<Reply> {
     let customer =
         customer.ok_or_else(|| refused("the buyer has no e-mail address or is disabled: change the customer"))?;
     let mail = Mails::new(&call.api, &view)?.to_customer(Scene::PaymentLink, &customer);
-    let command = Command::Document(Notification { order_id: Some(id), ..mail }.create());
-    let written = call.write_under(call.key_of_content(id.to_string().as_bytes())?, command).await?;
-    Ok(accepted_mail().written(written.index, written.replayed))
+    let request = Notification { order_id: Some(id), ..mail }.create();
+    let written = call.write_under(call.key_of_content(id.to_string().as_bytes())?, request).await?;
+    Ok(accepted_mail().written(&written))
 }
 
-async fn list(mut call: Call) -> ApiResult<Reply> {
+async fn list(call: Call, sent: ApiResult<SentBody<MailLink>>) -> ApiResult<Json<GuestOrders>> {
     call.count_write()?;
-    let MailLink { token } = parse(&call.body().await?)?;
+    let MailLink { token } = sent?.parse()?;
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     let (_, guest) = holder_of::<Customer>(&call.api, &view, LinkPurpose::GuestOrders, &token)?;
     let show = |order: &Order| {
@@ -182,5 +170,5 @@ async fn list(mut call: Call) -> ApiResult<Reply> {
         })
     };
     let data = newest_orders(&view, guest.account_id, ORDERS_MAX)?.iter().map(show).collect::<ApiResult<Vec<_>>>()?;
-    Ok(Reply::json(Success::Ok, &GuestOrders { data }).read(view.index(), view.staleness()))
+    Ok(Json::new(&GuestOrders { data }).read(&view))
 }

@@ -3,21 +3,17 @@
 use agora_actors::ReadView;
 use agora_api_base::{
     access::{auth::Access, mail_links::sends_mail, person::session_ended},
-    documents::{FieldChanges, change},
-    endpoint::{Call, Endpoint, written_document},
-    request::{body::parse, check::Check, headers::Reading, inputs::Omittable},
-    response::{
-        problem::{ApiResult, Success},
-        reply::Reply,
-        text::Text,
-    },
+    documents::FieldChanges,
+    endpoint::{Call, Endpoint, JsonBody, written_document},
+    request::{check::Check, headers::Reading, inputs::Omittable},
+    response::{problem::ApiResult, text::Text, typed::Json},
     shared::buyers::mail_consent::{MailConsent, follow_choice},
 };
 use agora_domain::{
     AccountId,
     agents::Agent,
     buyers::{Customer, CustomerLevel},
-    document::{DocumentId, DocumentOperation},
+    document::{DocumentId, DocumentRequest},
     fields::{FieldOwner, FieldValues, GivenValues},
     quota::QuotaKey,
     shop::ShopLanguage,
@@ -37,13 +33,10 @@ const PATH: &str = "/api/v2/me/profile";
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get(PATH, Access::Customer, "getProfile", read)
-            .about("Returns the customer who has signed in, with level and wallets.")
-            .returns::<ProfileView>(),
+            .about("Returns the customer who has signed in, with level and wallets."),
         Endpoint::write(Method::PATCH, PATH, "changeProfile", patch)
             .requires(Access::Customer)
-            .about("Changes the customer's name, telephone number, language or consents to marketing.")
-            .body::<ProfilePatch>()
-            .returns::<ProfileView>(),
+            .about("Changes the customer's name, telephone number, language or consents to marketing."),
     ]
 }
 
@@ -156,14 +149,13 @@ pub fn own_customer(call: &Call, view: &ReadView) -> ApiResult<Customer> {
     view.content(call.caller.person()?)?.ok_or_else(session_ended)
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
+async fn read(call: Call) -> ApiResult<Json<ProfileView>> {
     let view = call.view(Reading::One).await?;
     let body = ProfileView::new(&call, &view, own_customer(&call, &view)?)?;
-    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+    Ok(Json::new(&body).read(&view))
 }
 
-async fn patch(mut call: Call) -> ApiResult<Reply> {
-    let given = parse::<ProfilePatch>(&call.body().await?)?;
+async fn patch(call: Call, JsonBody(given): JsonBody<ProfilePatch>) -> ApiResult<Json<ProfileView>> {
     let known = call.storable_languages(given.language.0.as_slice()).await?;
     let (mut check, mut changes) = (Check::default(), FieldChanges::default());
     changes.read(&mut check, "name", given.name);
@@ -177,10 +169,10 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
     changes.set("accepts_sms_marketing", given.accepts_sms_marketing.0);
     let fields = given.fields.0.unwrap_or_default();
     changes.set("fields", fields.patch());
-    let operation = DocumentOperation::Patch(changes.done(check)?.into_json());
+    let changes = changes.done(check)?;
     customer_fields::check_change(&call, Some(call.caller.person()?), &fields).await?;
     let view = call.api.shop.read_local()?;
-    let written = change::<Customer>(&call, call.caller.person()?.into(), None, operation).await?;
+    let written = call.write(DocumentRequest::patch::<Customer>(call.caller.person()?, &changes)).await?;
     let mut body = ProfileView::new(&call, &view, written_document(&written)?.read()?)?;
     if let Some(accepts) = given.accepts_marketing.0 {
         let has_resumed = follow_choice(&call, body.id.0, &written).await?;
@@ -188,5 +180,5 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
             body.accepts_marketing = Some(accepts);
         }
     }
-    Ok(Reply::json(Success::Ok, &body).written(written.index, written.replayed))
+    Ok(Json::new(&body).written(&written))
 }

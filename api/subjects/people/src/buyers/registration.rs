@@ -7,16 +7,12 @@ use agora_api_base::{
         identity::{read, read_session},
         person::session_ended,
     },
-    endpoint::{Call, Endpoint, written_document},
+    endpoint::{Call, Endpoint, JsonBody, SentBody, written_document},
     kinds::Scene,
-    request::{
-        body::{Nothing, parse},
-        check::Check,
-        inputs::GivenPassword,
-    },
+    request::{check::Check, inputs::GivenPassword},
     response::{
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
+        typed::{Created, Json},
     },
     shared::buyers::{
         cart_access::check_not_disabled, check_buyer_email, invite_codes::InvitationResult, language::remember_language,
@@ -38,10 +34,10 @@ use super::profile::ProfileView;
 use crate::{
     customer_fields,
     inputs::{TypedLabel, TypedPhone, check_phone},
-    mails::{Mails, action_on, busy_account},
+    mails::{Mails, busy_account},
     passwords::Passwords,
     session_steps::{
-        AccessTokenView, Credentials, DescribedPerson, PasswordChange, SessionProof, begin, change_password,
+        AccessTokenView, Credentials, DescribedPerson, SessionProof, begin, begin_with, change_password,
         confirm_customer, refresh, salted_hash, sign_out, sign_out_everywhere,
     },
 };
@@ -49,29 +45,19 @@ use crate::{
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::sign_in("/api/v2/auth/register", "registerCustomer", register)
-            .about("Creates an account and signs its customer in. If the response is lost, try to sign in.")
-            .body::<NewCustomer>()
-            .creates::<SignedInCustomerView>(),
+            .about("Creates an account and signs its customer in. If the response is lost, try to sign in."),
         Endpoint::sign_in("/api/v2/auth/customer/login", "signInCustomer", sign_in)
-            .about("Signs in a customer. After several wrong passwords, the next attempt has to wait.")
-            .body::<Credentials>()
-            .returns::<SignedInCustomerView>(),
+            .about("Signs in a customer. After several wrong passwords, the next attempt has to wait."),
         Endpoint::sign_in("/api/v2/auth/customer/refresh", "refreshCustomerSession", refresh::<Customer>)
-            .about("Returns a new access token for the customer's session in the cookie or in the body.")
-            .body::<SessionProof>()
-            .returns::<SignedInCustomerView>(),
+            .about("Returns a new access token for the customer's session in the cookie or in the body."),
         Endpoint::sign_in("/api/v2/auth/customer/logout", "signOutCustomer", sign_out::<Customer>)
-            .about("Ends the customer's session in the cookie or in the body.")
-            .body::<SessionProof>()
-            .returns::<Nothing>(),
+            .about("Ends the customer's session in the cookie or in the body."),
         Endpoint::sign_in(
             "/api/v2/auth/customer/logout-all",
             "signOutCustomerEverywhere",
             sign_out_everywhere::<Customer>,
         )
-        .about("Ends all sessions of the customer whose session is in the cookie or in the body.")
-        .body::<SessionProof>()
-        .returns::<Nothing>(),
+        .about("Ends all sessions of the customer whose session is in the cookie or in the body."),
         Endpoint::write(
             Method::POST,
             "/api/v2/auth/customer/password",
@@ -79,14 +65,10 @@ pub fn endpoints() -> Vec<Endpoint> {
             change_password::<Customer>,
         )
         .requires(Access::Customer)
-        .about("Changes the customer's password, ends all sessions and begins a new one.")
-        .body::<PasswordChange>()
-        .returns::<SignedInCustomerView>(),
+        .about("Changes the customer's password, ends all sessions and begins a new one."),
         Endpoint::write(Method::POST, "/api/v2/auth/customer/first-password", "setFirstPassword", set_first_password)
             .requires(Access::Customer)
-            .about("Gives a password to a customer who has only an address, ends all sessions and begins a new one.")
-            .body::<FirstPassword>()
-            .returns::<SignedInCustomerView>(),
+            .about("Gives a password to a customer who has only an address, ends all sessions and begins a new one."),
     ]
 }
 
@@ -128,6 +110,7 @@ pub struct SignedInCustomerView {
 impl DescribedPerson for Customer {
     type View = SignedInCustomerView;
     type Addition = Option<InvitationResult>;
+    type Proof = SessionProof;
 
     fn describe(
         self,
@@ -142,10 +125,10 @@ impl DescribedPerson for Customer {
     }
 }
 
-async fn register(mut call: Call) -> ApiResult<Reply> {
+async fn register(mut call: Call, sent: ApiResult<SentBody<NewCustomer>>) -> ApiResult<Created<SignedInCustomerView>> {
     call.check_public()?;
     call.count_write()?;
-    let given = parse::<NewCustomer>(&call.body().await?)?;
+    let given = sent?.parse()?;
     let mut check = Check::default();
     let email = check_buyer_email(&mut check, &given.email);
     let password = check.read("/password", given.password);
@@ -190,31 +173,33 @@ async fn register(mut call: Call) -> ApiResult<Reply> {
         mails.send_later(mails.limited_by_mailbox(&view, mail)?);
     }
     drop(view);
-    begin(&mut call, document.id, customer, Success::Created).await
+    begin_with(&mut call, document.id, customer, None).await
 }
 
-async fn sign_in(mut call: Call) -> ApiResult<Reply> {
+async fn sign_in(mut call: Call, sent: ApiResult<SentBody<Credentials>>) -> ApiResult<Json<SignedInCustomerView>> {
     call.count_write()?;
-    let given = Credentials::receive(&mut call).await?;
+    let given = sent?.parse()?.checked()?;
     let code = Registration::Registered.code(&with_ascii_domain(&given.email));
     let (_, customer) = given.verify::<Customer>(&call, &code, |_| Ok(None)).await?;
-    begin(&mut call, customer.account_id.0, customer, Success::Ok).await
+    begin(&mut call, customer.account_id.0, customer).await
 }
 
-async fn set_first_password(mut call: Call) -> ApiResult<Reply> {
-    let given = parse::<FirstPassword>(&call.body().await?)?;
+async fn set_first_password(
+    mut call: Call,
+    JsonBody(given): JsonBody<FirstPassword>,
+) -> ApiResult<Json<SignedInCustomerView>> {
     let mut check = Check::default();
     let password = check.read("/new_password", given.new_password);
     let (password, id) = (check.done(password)?, call.caller.person()?);
-    let document = read(&call.api, Consistency::Linearizable, None).await?.document::<Customer>(id.into())?;
-    let document = document.ok_or_else(session_ended)?;
-    if !document.read::<Customer>()?.needs_password() {
+    let stored = read(&call.api, Consistency::Linearizable, None).await?.stored::<Customer>(id)?;
+    let stored = stored.ok_or_else(session_ended)?;
+    if !stored.needs_password() {
         let detail = "only an account with an e-mail address and without a password can get a first one";
         return Err(Problem::new(Code::InvalidTransition, detail));
     }
     confirm_customer(&call, None).await?;
     let action = CustomerAction::SetPassword { password_hash: salted_hash(&call, password).await? };
-    let written = call.write_once(Command::Document(action_on::<Customer>(&document, &action))).await;
+    let written = call.write_once(stored.request(&action)).await;
     let customer = written_document(&written.map_err(busy_account)?)?.read()?;
-    begin::<Customer>(&mut call, id, customer, Success::Ok).await
+    begin::<Customer>(&mut call, id, customer).await
 }

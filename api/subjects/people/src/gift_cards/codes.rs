@@ -6,17 +6,14 @@
 use std::time::Duration;
 
 use agora_api_base::{
-    documents::{
-        json_text,
-        own_writes::{accepted, write_once},
-    },
+    documents::own_writes::{accepted, write_once},
     response::problem::ApiResult,
     shared::gift_codes::new_code,
     state::ApiState,
 };
 use agora_domain::{
     Command,
-    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    document::{DocumentBody, DocumentRequest},
     payments::{GiftCard, GiftCardAction},
 };
 use tokio::time::Instant;
@@ -34,13 +31,11 @@ pub fn start(api: &ApiState) {
 }
 
 async fn run(api: &ApiState) -> ApiResult<()> {
-    let kind = GiftCard::KIND.number;
-    let mut cards = api.shop.watch_kind(kind);
+    let mut cards = api.shop.watch_kind(GiftCard::KIND.number);
     loop {
         let mut requests = Vec::new();
         for card in api.shop.read_local()?.documents::<GiftCard>(GiftCard::WITHOUT_CODE, None, BATCH_MAX)?.items {
-            let operation = DocumentOperation::Perform(json_text(&GiftCardAction::Activate(new_code(api)?)));
-            requests.push(DocumentRequest { kind, id: Some(card.id), if_version: None, operation });
+            requests.push(DocumentRequest::perform::<GiftCard>(card.id, &GiftCardAction::Activate(new_code(api)?)));
         }
 
         if requests.is_empty() {

@@ -3,10 +3,10 @@
 use agora_actors::ReadView;
 use agora_api_base::{
     access::auth::Access,
-    documents::{self, DocumentView, FieldChanges, json_text, path_id},
-    endpoint::{Call, Endpoint, written_document},
+    documents::{self, DocumentView, FieldChanges},
+    endpoint::{Call, Endpoint, JsonBody, written_document},
     request::{
-        body::{Nothing, parse},
+        body::Nothing,
         check::Check,
         headers::Reading,
         inputs::{FreeText, GivenEmail, GivenTime, Omittable, Ranged},
@@ -14,15 +14,15 @@ use agora_api_base::{
     response::{
         money::{GivenMoney, MoneyView},
         page::PageView,
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
         schema::about,
+        typed::{Created, Json},
     },
-    shared::gift_codes::{GiftCardBalance, GiftCardCode, card_in_body, new_code, revealed_code},
+    shared::gift_codes::{GiftCardBalance, GiftCardCode, card_of_code, new_code, revealed_code},
 };
 use agora_domain::{
-    Command, Document,
-    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
+    Document,
+    document::{DocumentId, DocumentRequest, ListKey},
     money::AMOUNT_MINOR_MAX,
     order::GiftCardObstacle,
     payments::{GiftCard, GiftCardAction, GiftCardSource},
@@ -46,22 +46,16 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(CustomersRead)
             .about("Lists gift cards with their balances, newest first.")
             .reads(&["last_characters", "order_no", "limit", "cursor"])
-            .describes(parameter)
-            .returns::<PageView<GiftCardDetails>>(),
+            .describes(parameter),
         Endpoint::write(Method::POST, ALL, "issueGiftCard", issue)
             .needs(WalletsWrite)
-            .about("Issues a gift card. Only this response has its code.")
-            .body::<NewGiftCard>()
-            .creates::<IssuedGiftCard>(),
+            .about("Issues a gift card. Only this response has its code."),
         Endpoint::sign_in("/api/v2/gift-cards/balance", "checkGiftCard", balance)
             .about("Returns the balance of a gift card to anybody who has its code.")
-            .body::<GiftCardCode>()
-            .may_fail_with(&[Code::NotFound])
-            .returns::<GiftCardBalance>(),
+            .may_fail_with(&[Code::NotFound]),
         Endpoint::get(ONE, Access::Shop, "getGiftCard", read)
             .needs(CustomersRead)
-            .about("Returns a gift card with its balance and its movements.")
-            .returns::<GiftCardDetails>(),
+            .about("Returns a gift card with its balance and its movements."),
         documents::patch::<GiftCard, _>(ONE, "changeGiftCard", GiftCardPatch::into_changes)
             .needs(WalletsWrite)
             .about("Disables or enables a gift card, or changes its expiry or its note."),
@@ -110,27 +104,26 @@ fn details(call: &Call, view: &ReadView, document: &Document) -> ApiResult<GiftC
     })
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
+async fn list(call: Call) -> ApiResult<Json<PageView<GiftCardDetails>>> {
     let ending = call.query()?.given("last_characters").map(|typed| GiftCard::ending_in(&GiftCard::ending_of(typed)));
     let key = call.order_in_query()?.map(GiftCard::of_order).or(ending).unwrap_or(ListKey::ALL);
-    documents::sorted_page::<GiftCard, _>(&call, key, true, |view, document| {
+    documents::sorted_page_of::<GiftCard, _>(&call, key, true, |view, document| {
         ending.is_none_or(|key| document.keys.contains(&key)).then(|| details(&call, view, document)).transpose()
     })
     .await
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
-    let id = path_id::<GiftCard>(&call)?;
+async fn read(call: Call, id: DocumentId<GiftCard>) -> ApiResult<Json<GiftCardDetails>> {
     let view = call.view(Reading::One).await?;
     let document = documents::find(&view, id)?;
 
     let body = GiftCardDetails { movements: Some(movements(&view, document.id)?), ..details(&call, &view, &document)? };
-    Ok(Reply::json(Success::Ok, &body).version(document.version).read(view.index(), view.staleness()))
+    Ok(Json::new(&body).version(document.version).read(&view))
 }
 
-async fn balance(mut call: Call) -> ApiResult<Reply> {
-    let (view, stored) = card_in_body(&mut call, None).await?;
-    Ok(Reply::json(Success::Ok, &GiftCardBalance::of(&call.api, &view, &stored)?))
+async fn balance(call: Call, JsonBody(given): JsonBody<GiftCardCode>) -> ApiResult<Json<GiftCardBalance>> {
+    let (view, stored) = card_of_code(&call, given, None).await?;
+    Ok(Json::new(&GiftCardBalance::of(&call.api, &view, &stored)?))
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -151,13 +144,7 @@ struct IssuedGiftCard {
     code: String,
 }
 
-fn creation(card: &GiftCard) -> Command {
-    let operation = DocumentOperation::Create(json_text(card));
-    Command::Document(DocumentRequest { kind: GiftCard::KIND.number, id: None, if_version: None, operation })
-}
-
-async fn issue(mut call: Call) -> ApiResult<Reply> {
-    let given: NewGiftCard = parse(&call.body().await?)?;
+async fn issue(call: Call, JsonBody(given): JsonBody<NewGiftCard>) -> ApiResult<Created<IssuedGiftCard>> {
     let mut check = Check::default();
     let expires_at = check.value("/expires_at", given.expires_at);
     let email = check.value("/email", given.email);
@@ -166,16 +153,16 @@ async fn issue(mut call: Call) -> ApiResult<Reply> {
     let card = GiftCard { expires_at, email, note, ..GiftCard::new(GiftCardSource::Issued, check.done(amount)?) };
 
     // A retry draws another code, and gets the stored card with the first one.
-    let key = call.key(&creation(&card))?;
+    let key = call.key(&DocumentRequest::create(&card).into())?;
     let card = card.with_code(new_code(&call.api)?);
-    let written = call.write_under(key, creation(&card)).await?;
+    let written = call.write_under(key, DocumentRequest::create(&card)).await?;
 
     let document = written_document(&written)?;
     let card: GiftCard = document.read()?;
     let code = revealed_code(&call.api, &card).ok_or_else(|| Problem::storage("no key opens the code"))?;
     let body = IssuedGiftCard { card: DocumentView::with(card, document, written.index), code };
-    let reply = Reply::json(Success::Created, &body).at(format!("{ALL}/{}", DocumentId::<GiftCard>::from(document.id)));
-    Ok(reply.version(document.version).written(written.index, written.replayed))
+    let reply = Created::new(&body).at(documents::location::<GiftCard>(&written, ALL)?);
+    Ok(reply.version(document.version).written(&written))
 }
 
 #[derive(Default, Deserialize, JsonSchema)]
@@ -212,7 +199,7 @@ fn adjustment(given: GiftCardAdjustment) -> ApiResult<GiftCardAction> {
     let reason = check.value("/reason", given.reason).unwrap_or_default();
     let minor = check.read("/amount_minor", given.amount_minor);
     if minor == Some(0) {
-        check.wrong(format_args!("/amount_minor"), "INVALID", format_args!("must not be zero"));
+        check.wrong("/amount_minor", "INVALID", "must not be zero");
     }
     Ok(GiftCardAction::Adjust { amount_minor: check.done(minor)?, reason })
 }

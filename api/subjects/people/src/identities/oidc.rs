@@ -6,11 +6,11 @@
 use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
     access::{auth::Access, identity::read, person::session_ended},
-    endpoint::{Call, Endpoint},
-    request::{body::parse, check::Check},
+    endpoint::{Call, Endpoint, JsonBody, SentBody},
+    request::check::Check,
     response::{
-        problem::{ApiResult, Code, FieldError, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, FieldError, Problem},
+        typed::Json,
     },
     shared::{buyers::check_buyer_email, settings::settings_in},
 };
@@ -48,26 +48,18 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::sign_in("/api/v2/auth/customer/oidc/start", "startCustomerSignInAtProvider", start_sign_in)
             .about("Returns the page of an identity provider that leads a customer back with a code.")
-            .body::<NewProviderVisit>()
-            .may_fail_with(START_ERRORS)
-            .returns::<ProviderVisit>(),
+            .may_fail_with(START_ERRORS),
         Endpoint::sign_in("/api/v2/auth/customer/oidc", "signInCustomerByProvider", sign_in)
             .about("Signs in a customer with the code of an identity provider. An unknown user gets a new account.")
-            .body::<ProviderReturn>()
-            .may_fail_with(RETURN_ERRORS)
-            .returns::<SignedInCustomerView>(),
+            .may_fail_with(RETURN_ERRORS),
         Endpoint::sign_in("/api/v2/me/identities/oidc/start", "startMyProviderLink", start_link)
             .requires(Access::Customer)
             .about("Returns the page of an identity provider that leads back with a code for linking.")
-            .body::<NewProviderVisit>()
-            .may_fail_with(START_ERRORS)
-            .returns::<ProviderVisit>(),
+            .may_fail_with(START_ERRORS),
         Endpoint::write(Method::POST, "/api/v2/me/identities/oidc", "linkMyProvider", link)
             .requires(Access::Customer)
             .about("Lets the customer sign in with an account at an identity provider, whatever its address.")
-            .body::<ProviderReturn>()
-            .may_fail_with(RETURN_ERRORS)
-            .returns::<Identities>(),
+            .may_fail_with(RETURN_ERRORS),
     ]
 }
 
@@ -112,21 +104,21 @@ fn link_purpose(call: &Call) -> ApiResult<String> {
     Ok(format!("{SIGN_IN_PURPOSE}, linked in {session}"))
 }
 
-async fn start_sign_in(mut call: Call) -> ApiResult<Reply> {
+async fn start_sign_in(call: Call, sent: ApiResult<SentBody<NewProviderVisit>>) -> ApiResult<Json<ProviderVisit>> {
     call.count_write()?;
-    let given: NewProviderVisit = parse(&call.body().await?)?;
+    let given = sent?.parse()?;
     lead_to(&call, given, SIGN_IN_PURPOSE).await
 }
 
 /// The password comes first, because a provider's code could expire while it is typed.
-async fn start_link(mut call: Call) -> ApiResult<Reply> {
+async fn start_link(call: Call, sent: ApiResult<SentBody<NewProviderVisit>>) -> ApiResult<Json<ProviderVisit>> {
     call.count_write()?;
-    let mut given: NewProviderVisit = parse(&call.body().await?)?;
+    let mut given = sent?.parse()?;
     confirm_customer(&call, given.current_password.take()).await?;
     lead_to(&call, given, &link_purpose(&call)?).await
 }
 
-async fn lead_to(call: &Call, given: NewProviderVisit, purpose: &str) -> ApiResult<Reply> {
+async fn lead_to(call: &Call, given: NewProviderVisit, purpose: &str) -> ApiResult<Json<ProviderVisit>> {
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     let provider = find_provider(&view, given.provider_id, true)?;
     let redirect_uri = redirect_uri(call, &view, given.redirect_uri)?;
@@ -134,7 +126,7 @@ async fn lead_to(call: &Call, given: NewProviderVisit, purpose: &str) -> ApiResu
 
     let (url, visit) = begin_visit(call, &provider, redirect_uri).await?;
     let visit = seal_step(&call.api, purpose, &(given.provider_id, visit));
-    Ok(Reply::json(Success::Ok, &ProviderVisit { url, visit }))
+    Ok(Json::new(&ProviderVisit { url, visit }))
 }
 
 /// Some providers allow wildcards, so their own check of the address is not enough.
@@ -151,17 +143,16 @@ fn redirect_uri(call: &Call, view: &ReadView, given: Option<String>) -> ApiResul
     Ok(Some(given))
 }
 
-async fn sign_in(mut call: Call) -> ApiResult<Reply> {
+async fn sign_in(mut call: Call, sent: ApiResult<SentBody<ProviderReturn>>) -> ApiResult<Json<SignedInCustomerView>> {
     call.count_write()?;
-    let mut given: ProviderReturn = parse(&call.body().await?)?;
+    let mut given = sent?.parse()?;
     let invite_code = given.invite_code.take();
 
     let user = prove(&mut call, given, SIGN_IN_PURPOSE).await?;
     routes::sign_in(&mut call, &user, invite_code).await
 }
 
-async fn link(mut call: Call) -> ApiResult<Reply> {
-    let given: ProviderReturn = parse(&call.body().await?)?;
+async fn link(mut call: Call, JsonBody(given): JsonBody<ProviderReturn>) -> ApiResult<Json<Identities>> {
     let purpose = link_purpose(&call)?;
 
     let user = prove(&mut call, given, &purpose).await?;

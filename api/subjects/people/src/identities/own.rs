@@ -7,16 +7,12 @@ use agora_api_base::{
         identity::{read, read_session},
         person::session_ended,
     },
-    documents::path_id,
-    endpoint::{Call, Endpoint, written_document},
-    request::{
-        body::{parse, parse_or_empty},
-        headers::Reading,
-    },
+    endpoint::{Call, Endpoint, JsonBody, OptionalBody, written_document},
+    request::headers::Reading,
     response::{
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
         text::Text,
+        typed::Json,
     },
 };
 use agora_domain::{
@@ -49,34 +45,24 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get("/api/v2/customers/{account_id}/identities", Access::Shop, "listCustomerIdentities", of_customer)
             .needs(Permission::CustomersRead)
             .for_one_account()
-            .about("Lists the telephone number, the apps and the providers with which a customer signs in.")
-            .returns::<Identities>(),
+            .about("Lists the telephone number, the apps and the providers with which a customer signs in."),
         Endpoint::get("/api/v2/me/identities", Access::Customer, "listMyIdentities", of_caller)
-            .about("Lists the telephone number, the apps and the providers with which the customer signs in.")
-            .returns::<Identities>(),
+            .about("Lists the telephone number, the apps and the providers with which the customer signs in."),
         Endpoint::write(Method::POST, "/api/v2/me/identities/phone", "linkMyPhone", link_phone)
             .requires(Access::Customer)
             .about("Lets the customer sign in with a number, which replaces the previous one.")
-            .body::<SmsCode>()
-            .may_fail_with(SMS_ERRORS)
-            .returns::<Identities>(),
+            .may_fail_with(SMS_ERRORS),
         Endpoint::write(Method::POST, "/api/v2/me/identities/wechat", "linkMyWechat", link_wechat)
             .requires(Access::Customer)
             .about("Lets the customer sign in through WeChat.")
-            .body::<WechatLink>()
-            .may_fail_with(APP_ERRORS)
-            .returns::<Identities>(),
+            .may_fail_with(APP_ERRORS),
         Endpoint::write(Method::POST, "/api/v2/me/identities/alipay", "linkMyAlipay", link_alipay)
             .requires(Access::Customer)
             .about("Lets the customer sign in through Alipay's mini program.")
-            .body::<AlipayLink>()
-            .may_fail_with(APP_ERRORS)
-            .returns::<Identities>(),
+            .may_fail_with(APP_ERRORS),
         Endpoint::write(Method::POST, "/api/v2/me/identities/{identity_id}/unlink", "unlinkMyIdentity", unlink)
             .requires(Access::Customer)
-            .about("Removes an identity; WeChat and Alipay in all apps. Ends all sessions and begins a new one.")
-            .optional_body::<IdentityRemoval>()
-            .returns::<SignedInCustomerView>(),
+            .about("Removes an identity; WeChat and Alipay in all apps. Ends all sessions and begins a new one."),
     ]
 }
 
@@ -148,7 +134,7 @@ struct IdentityView {
     provider_name: Option<String>,
 }
 
-fn listed(call: &Call, view: &ReadView, account: AccountId) -> ApiResult<Reply> {
+fn listed(call: &Call, view: &ReadView, account: AccountId) -> ApiResult<Json<Identities>> {
     let providers = providers::of_customers(view)?;
     let shown = |(id, identity): (Uid, CustomerIdentity)| {
         let CustomerIdentity { kind, app_id, subject, .. } = identity;
@@ -158,43 +144,43 @@ fn listed(call: &Call, view: &ReadView, account: AccountId) -> ApiResult<Reply> 
         IdentityView { id: id.into(), customer_id: Text(account), kind, app_id, phone, provider_name }
     };
     let all = view.identities(account)?.into_iter().filter(|(_, one)| one.kind != IdentityKind::WechatUnion);
-    Ok(Reply::json(Success::Ok, &Identities { data: all.map(shown).collect() }))
+    Ok(Json::new(&Identities { data: all.map(shown).collect() }))
 }
 
-async fn of_customer(call: Call) -> ApiResult<Reply> {
+async fn of_customer(call: Call) -> ApiResult<Json<Identities>> {
     let (account, view) = (call.account_id()?, call.view(Reading::One).await?);
     view.account(account)?.ok_or_else(|| Problem::not_found(AccountId::KIND, account.to_string()))?;
-    Ok(listed(&call, &view, account)?.read(view.index(), view.staleness()))
+    Ok(listed(&call, &view, account)?.read(&view))
 }
 
-async fn of_caller(call: Call) -> ApiResult<Reply> {
+async fn of_caller(call: Call) -> ApiResult<Json<Identities>> {
     let view = call.view(Reading::One).await?;
-    Ok(listed(&call, &view, AccountId(call.caller.person()?))?.read(view.index(), view.staleness()))
+    Ok(listed(&call, &view, AccountId(call.caller.person()?))?.read(&view))
 }
 
-async fn link_phone(mut call: Call) -> ApiResult<Reply> {
-    let SmsCode { phone, code, challenge, current_password } = parse(&call.body().await?)?;
+async fn link_phone(call: Call, JsonBody(given): JsonBody<SmsCode>) -> ApiResult<Json<Identities>> {
+    let SmsCode { phone, code, challenge, current_password } = given;
     confirm_customer(&call, current_password).await?;
     let proven = prove_phone(&call, &phone, &code, challenge.as_deref()).await?;
     link(&call, vec![proven]).await
 }
 
-async fn link_wechat(mut call: Call) -> ApiResult<Reply> {
-    let WechatLink { code, app_id, state, current_password } = parse(&call.body().await?)?;
+async fn link_wechat(call: Call, JsonBody(given): JsonBody<WechatLink>) -> ApiResult<Json<Identities>> {
+    let WechatLink { code, app_id, state, current_password } = given;
     confirm_customer(&call, current_password).await?;
     let (openid, unionid) = prove_user(&call, &WechatCode { code, app_id, state }).await?;
     link(&call, [openid].into_iter().chain(unionid).collect()).await
 }
 
-async fn link_alipay(mut call: Call) -> ApiResult<Reply> {
-    let AlipayLink { code, current_password } = parse(&call.body().await?)?;
+async fn link_alipay(mut call: Call, JsonBody(given): JsonBody<AlipayLink>) -> ApiResult<Json<Identities>> {
+    let AlipayLink { code, current_password } = given;
     confirm_customer(&call, current_password).await?;
     let proven = prove_alipay_user(&mut call, &code).await?;
     link(&call, proven).await
 }
 
 /// Only somebody who has proven an identity learns that it has another owner.
-pub async fn link(call: &Call, proven: Vec<ProvenIdentity>) -> ApiResult<Reply> {
+pub async fn link(call: &Call, proven: Vec<ProvenIdentity>) -> ApiResult<Json<Identities>> {
     let account = AccountId(call.caller.person()?);
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     let mut added = Vec::new();
@@ -219,28 +205,31 @@ pub async fn link(call: &Call, proven: Vec<ProvenIdentity>) -> ApiResult<Reply> 
             "the account has another user of this service: unlink that one first",
         ));
     }
-    let document = view.document::<Customer>(account.0.into())?.ok_or_else(session_ended)?;
-    let requests = linking(&view, &document, &added, replaced)?;
+    let customer = view.stored::<Customer>(account.0)?.ok_or_else(session_ended)?;
+    let requests = linking(&view, &customer, &added, replaced)?;
     drop(view);
     let written = call.write_once(Command::Documents(requests)).await.map_err(unless_lost_race)?;
-    Ok(listed(call, &read_session(&call.api, written.index).await?, account)?.written(written.index, false))
+    Ok(listed(call, &read_session(&call.api, written.index).await?, account)?.written_at(written.index, false))
 }
 
-async fn unlink(mut call: Call) -> ApiResult<Reply> {
-    let (id, account) = (path_id::<CustomerIdentity>(&call)?, AccountId(call.caller.person()?));
-    let IdentityRemoval { current_password } = parse_or_empty(&call.body().await?)?;
-    confirm_customer(&call, current_password).await?;
+async fn unlink(
+    mut call: Call,
+    id: DocumentId<CustomerIdentity>,
+    OptionalBody(given): OptionalBody<IdentityRemoval>,
+) -> ApiResult<Json<SignedInCustomerView>> {
+    let account = AccountId(call.caller.person()?);
+    confirm_customer(&call, given.current_password).await?;
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     let named = view.content::<CustomerIdentity>(id.uid())?.filter(|one| one.customer_id == account);
     let named = named.ok_or_else(|| Problem::not_found(CustomerIdentity::KIND.name, id.to_string()))?;
     let (removed, kept): (Vec<_>, Vec<_>) =
         view.identities(account)?.into_iter().partition(|(_, one)| named.is_of_same_service(one));
-    let document = view.document::<Customer>(account.0.into())?.ok_or_else(session_ended)?;
-    if document.read::<Customer>()?.password_hash.is_none() && !WorkingWays::read(&call.api, &view)?.accept_any(&kept) {
+    let customer = view.stored::<Customer>(account.0)?.ok_or_else(session_ended)?;
+    if customer.password_hash.is_none() && !WorkingWays::read(&call.api, &view)?.accept_any(&kept) {
         return Err(Problem::new(Code::InUse, "this is the only way to sign in to the account: add another one first"));
     }
-    let requests = unlinking(&view, &document, &removed, kept.len())?;
+    let requests = unlinking(&view, &customer, &removed, kept.len())?;
     drop(view);
     let written = call.write_once(Command::Documents(requests)).await.map_err(unless_lost_race)?;
-    begin::<Customer>(&mut call, account.0, written_document(&written)?.read()?, Success::Ok).await
+    begin::<Customer>(&mut call, account.0, written_document(&written)?.read()?).await
 }

@@ -6,7 +6,6 @@ use agora_api_base::{
         identity::{read, read_session},
         person::{Person, session_ended},
     },
-    documents::json_text,
     endpoint::{Call, written_document},
     kinds::MessageRecipient,
     response::problem::{ApiResult, Code, Details, Problem},
@@ -16,19 +15,18 @@ use agora_api_base::{
     },
 };
 use agora_domain::{
-    AccountId, Command, Document, Uid,
+    AccountId, Command, Uid,
     buyers::{
         BuyerRequest, Customer, CustomerAction, CustomerIdentity, CustomerStatus, IdentityKind, ProvenIdentity,
         Registration,
     },
     command::NAME_CHARS_MAX,
     country::{Country, mobile_number},
-    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    document::{DocumentRequest, Stored},
+    id::PrefixedId,
 };
 use agora_language::TextArea;
 use serde_json::json;
-
-use crate::mails::action_on;
 
 /// Maximum number of attempts while other requests change the same customer or identity.
 const ATTEMPTS_MAX: usize = 3;
@@ -66,15 +64,6 @@ pub fn unless_lost_race(problem: Box<Problem>) -> Box<Problem> {
     if has_lost_race(&problem) { busy() } else { problem }
 }
 
-fn removal(id: Uid) -> DocumentRequest {
-    DocumentRequest {
-        kind: CustomerIdentity::KIND.number,
-        id: Some(id),
-        if_version: None,
-        operation: DocumentOperation::Remove,
-    }
-}
-
 pub fn owner_of(view: &ReadView, identity: &ProvenIdentity) -> ApiResult<Option<AccountId>> {
     let Some(document) = view.document_by_code::<CustomerIdentity>(&identity.code())? else { return Ok(None) };
     Ok(Some(document.read::<CustomerIdentity>()?.customer_id))
@@ -89,35 +78,31 @@ pub fn has_account(call: &Call, view: &ReadView, phone: &str) -> ApiResult<bool>
 /// Returns the requests that give a customer more identities, and remove the one that they replace.
 pub fn linking(
     view: &ReadView,
-    document: &Document,
+    customer: &Stored<Customer>,
     added: &[ProvenIdentity],
     replaced: Option<&(Uid, CustomerIdentity)>,
 ) -> ApiResult<Vec<DocumentRequest>> {
-    let customer: Customer = document.read()?;
     let count = view.identities(customer.account_id)?.len() + added.len() - usize::from(replaced.is_some());
     let lacks_phone = customer.phone.is_empty() || replaced.is_some_and(|(_, old)| old.subject == customer.phone);
     let phone = ProvenIdentity::phone_in(added).filter(|_| lacks_phone);
-    let mut requests = vec![action_on::<Customer>(document, &CustomerAction::Link { count, phone })];
-    requests.extend(replaced.map(|(id, _)| removal(*id)));
-    for identity in added {
-        let operation = DocumentOperation::Create(json_text(&identity.owned_by(customer.account_id)));
-        requests.push(DocumentRequest { kind: CustomerIdentity::KIND.number, id: None, if_version: None, operation });
-    }
+    let mut requests = vec![customer.request(&CustomerAction::Link { count, phone })];
+    requests.extend(replaced.map(|(id, _)| DocumentRequest::remove::<CustomerIdentity>(*id)));
+    requests.extend(added.iter().map(|identity| DocumentRequest::create(&identity.owned_by(customer.account_id))));
     Ok(requests)
 }
 
 /// Returns the requests that remove identities of a customer, and end all sessions.
 pub fn unlinking(
     view: &ReadView,
-    document: &Document,
+    customer: &Stored<Customer>,
     removed: &[(Uid, CustomerIdentity)],
     kept: usize,
 ) -> ApiResult<Vec<DocumentRequest>> {
-    let mut requests = vec![action_on::<Customer>(document, &CustomerAction::Unlink { count: kept })];
-    requests.extend(removed.iter().map(|(id, _)| removal(*id)));
+    let mut requests = vec![customer.request(&CustomerAction::Unlink { count: kept })];
+    requests.extend(removed.iter().map(|(id, _)| DocumentRequest::remove::<CustomerIdentity>(*id)));
 
     // The former user of a mini program must get no further messages of the account.
-    let id = MessageRecipient::id_of(document.id);
+    let id = MessageRecipient::id_of(customer.id.uid());
     let stored = view.content::<MessageRecipient>(id)?.unwrap_or_default();
     let mut recipient = stored.clone();
     for (_, identity) in removed {
@@ -132,13 +117,7 @@ pub fn unlinking(
     }
 
     if recipient != stored {
-        let operation = DocumentOperation::Put(json_text(&recipient));
-        requests.push(DocumentRequest {
-            kind: MessageRecipient::KIND.number,
-            id: Some(id),
-            if_version: None,
-            operation,
-        });
+        requests.push(DocumentRequest::put(id, &recipient));
     }
     Ok(requests)
 }
@@ -147,12 +126,12 @@ pub fn unlinking(
 /// the account, and would keep it through an identity.
 pub async fn unlink_if_unverified(call: &Call, account: AccountId) -> ApiResult<()> {
     let view = read(&call.api, Consistency::Linearizable, None).await?;
-    let Some(document) = view.document::<Customer>(account.0.into())? else { return Ok(()) };
-    let (customer, all) = (document.read::<Customer>()?, view.identities(account)?);
+    let Some(customer) = view.stored::<Customer>(account.0)? else { return Ok(()) };
+    let all = view.identities(account)?;
     if all.is_empty() || customer.email.is_none() || customer.email_verified || call.is_retry(&view)? {
         return Ok(());
     }
-    let requests = unlinking(&view, &document, &all, 0)?;
+    let requests = unlinking(&view, &customer, &all, 0)?;
     drop(view);
     call.write_once(Command::Documents(requests)).await.map(drop).map_err(unless_lost_race)
 }
@@ -174,24 +153,23 @@ async fn try_to_enter(call: &mut Call, user: &ProvenUser) -> ApiResult<Customer>
         drop(view);
         return sign_up(call, user).await;
     };
-    let mut document = view.document::<Customer>(owner.0.into())?.ok_or_else(session_ended)?;
-    let customer: Customer = document.read()?;
+    let mut customer = view.stored::<Customer>(owner.0)?.ok_or_else(session_ended)?;
     if customer.status != CustomerStatus::Active {
         return Err(Problem::new(Code::Forbidden, "this account is blocked: contact the shop"));
     }
     let own = view.identities(owner)?;
     added.retain(|new| own.iter().all(|(_, old)| !old.is_alternative_to(new)));
     if added.is_empty() {
-        return Ok(customer);
+        return Ok(customer.content);
     }
 
     call.act_as(Customer::actor(owner.0));
     // A transaction has only one action of a document.
     if by_email.is_some() && !customer.email_verified {
-        let verify = action_on::<Customer>(&document, &CustomerAction::VerifyEmail);
-        document = written_document(&call.write_once(Command::Document(verify)).await?)?.clone();
+        let verified = call.write_once(customer.request(&CustomerAction::VerifyEmail)).await?;
+        customer = Stored::of(written_document(&verified)?)?;
     }
-    let requests = linking(&view, &document, &added, None)?;
+    let requests = linking(&view, &customer, &added, None)?;
     drop(view);
     let written = call.write_once(Command::Documents(requests)).await?;
     Ok(written_document(&written)?.read()?)

@@ -3,19 +3,19 @@
 use agora_actors::Consistency;
 use agora_api_base::{
     access::identity::read,
-    documents::{self, DeletedView, path_id},
+    documents::{DeletedView, write_expected},
     endpoint::{Call, Endpoint},
     kinds::NotificationChannel,
-    request::headers,
+    request::headers::Expected,
     response::{
-        problem::{ApiResult, Code, Details, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Details, Problem},
         schema::{about, boolean},
+        typed::Json,
     },
 };
 use agora_domain::{
     buyers::{Customer, CustomerIdentity, CustomerStatus},
-    document::{DocumentId, DocumentOperation},
+    document::{DocumentId, DocumentRequest},
     id::PrefixedId,
     messages::Medium,
     people::Permission,
@@ -40,9 +40,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Deletes an identity provider, unless customers depend on it. Sessions that began there continue.")
             .reads(&["force"])
             .describes(parameter)
-            .versioned()
-            .may_fail_with(&[Code::InUse])
-            .returns::<DeletedView>(),
+            .may_fail_with(&[Code::InUse]),
     ]
 }
 
@@ -50,17 +48,16 @@ fn parameter(name: &str) -> Option<Value> {
     (name == "force").then(|| about(boolean(), "Deletes it even if customers have no other way to sign in."))
 }
 
-async fn delete(call: Call) -> ApiResult<Reply> {
-    let id = path_id::<IdentityProvider>(&call)?;
-    let expected = headers::if_match(&call.headers)?;
+async fn delete(call: Call, id: DocumentId<IdentityProvider>, expected: Expected) -> ApiResult<Json<DeletedView>> {
     let is_forced = call.query()?.read("force", "true or false", |text| text.parse().ok())? == Some(true);
     if !is_forced {
         check_dispensable(&call, id).await?;
     }
 
-    let written = documents::change(&call, id, Some(&expected), DocumentOperation::Remove).await?;
+    let request = DocumentRequest::remove::<IdentityProvider>(id.uid());
+    let written = write_expected(&call, None, request, Some(&expected)).await?;
     let deleted = DeletedView { id: id.to_string(), deleted: true, log_index: written.index };
-    Ok(Reply::json(Success::Ok, &deleted).written(written.index, written.replayed))
+    Ok(Json::new(&deleted).written(&written))
 }
 
 async fn check_dispensable(call: &Call, id: DocumentId<IdentityProvider>) -> ApiResult<()> {

@@ -3,12 +3,12 @@
 use agora_actors::Consistency;
 use agora_api_base::{
     access::{auth::Access, identity::read},
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, SentBody},
     kinds::SmsChallenge,
-    request::{body::parse, check::Check},
+    request::check::Check,
     response::{
-        problem::{ApiResult, Code, Success},
-        reply::Reply,
+        problem::{ApiResult, Code},
+        typed::{Accepted, Json},
     },
     shared::{
         alipay_app::alipay_app_id,
@@ -50,48 +50,31 @@ pub const APP_ERRORS: &[Code] = &[
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/auth/methods", Access::Public, "getSignInMethods", methods)
-            .about("Returns the ways in which customers can sign in besides a password.")
-            .returns::<SignInMethods>(),
+            .about("Returns the ways in which customers can sign in besides a password."),
         Endpoint::sign_in("/api/v2/auth/sms-code", "requestSmsCode", request_code)
             .about("Sends a code to a mobile number, whether or not it has an account.")
-            .body::<SmsCodeRequest>()
-            .may_fail_with(&[Code::SignInUnavailable])
-            .starts::<SentSmsCode>(),
+            .may_fail_with(&[Code::SignInUnavailable]),
         Endpoint::sign_in("/api/v2/auth/sms-login", "signInBySms", sign_in_by_sms)
             .about("Signs in a customer with the code of an SMS. An unknown number gets a new account.")
-            .body::<SmsSignIn>()
-            .may_fail_with(SMS_ERRORS)
-            .returns::<SignedInCustomerView>(),
+            .may_fail_with(SMS_ERRORS),
         Endpoint::sign_in("/api/v2/auth/wechat", "signInByWechat", sign_in_by_wechat)
             .about("Signs in a customer with a code of WeChat. An unknown user gets a new account.")
-            .body::<WechatSignIn>()
-            .may_fail_with(APP_ERRORS)
-            .returns::<SignedInCustomerView>(),
+            .may_fail_with(APP_ERRORS),
         Endpoint::sign_in("/api/v2/auth/wechat/authorize", "authorizeAtWechat", begin_visit)
             .about("Returns the page of WeChat that leads back to the shop with a code, and sets a cookie.")
-            .body::<WechatVisit>()
-            .may_fail_with(&[Code::SignInUnavailable])
-            .returns::<WechatPage>(),
+            .may_fail_with(&[Code::SignInUnavailable]),
         Endpoint::sign_in("/api/v2/auth/wechat/openid", "proveWechatOpenid", prove_openid)
             .about("Exchanges a code of WeChat for a proof with which a visitor pays. It creates no account.")
-            .body::<WechatCode>()
-            .may_fail_with(APP_ERRORS)
-            .returns::<OpenidProof>(),
+            .may_fail_with(APP_ERRORS),
         Endpoint::sign_in("/api/v2/auth/wechat/js-config", "signWechatPage", js_config)
             .about("Returns the parameters of `wx.config`, with which a page of the shop may use WeChat's JS-SDK.")
-            .body::<WechatPageToSign>()
-            .may_fail_with(&[Code::SignInUnavailable, Code::ProviderUnavailable])
-            .returns::<WechatJsConfig>(),
+            .may_fail_with(&[Code::SignInUnavailable, Code::ProviderUnavailable]),
         Endpoint::sign_in("/api/v2/auth/alipay", "signInByAlipay", sign_in_by_alipay)
             .about("Signs in a customer with a code of Alipay's mini program. An unknown user gets a new account.")
-            .body::<AlipaySignIn>()
-            .may_fail_with(APP_ERRORS)
-            .returns::<SignedInCustomerView>(),
+            .may_fail_with(APP_ERRORS),
         Endpoint::sign_in("/api/v2/auth/alipay/openid", "proveAlipayOpenid", prove_alipay_openid)
             .about("Exchanges a code of Alipay for a proof with which a visitor pays. It creates no account.")
-            .body::<AlipayCode>()
-            .may_fail_with(APP_ERRORS)
-            .returns::<OpenidProof>(),
+            .may_fail_with(APP_ERRORS),
     ]
 }
 
@@ -180,7 +163,7 @@ struct SignInMethods {
     identity_providers: Vec<SignInProvider>,
 }
 
-async fn methods(call: Call) -> ApiResult<Reply> {
+async fn methods(call: Call) -> ApiResult<Json<SignInMethods>> {
     let view = read(&call.api, Consistency::Local, None).await?;
     let has_address = settings_in(&view, &call.api.shop)?.public_url.is_some();
     let mut apps = wechat_apps(&call.api, &view)?;
@@ -192,7 +175,7 @@ async fn methods(call: Call) -> ApiResult<Reply> {
         alipay_app_id: alipay_app_id(&call.api, &view)?,
         identity_providers: providers::of_customers(&view)?,
     };
-    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+    Ok(Json::new(&body).read(&view))
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -205,16 +188,16 @@ struct SentSmsCode {
     resend_in: i64,
 }
 
-async fn request_code(mut call: Call) -> ApiResult<Reply> {
+async fn request_code(call: Call, sent: ApiResult<SentBody<SmsCodeRequest>>) -> ApiResult<Accepted<SentSmsCode>> {
     call.count_write()?;
-    let SmsCodeRequest { phone } = parse(&call.body().await?)?;
+    let SmsCodeRequest { phone } = sent?.parse()?;
     let challenge = send_code(&call, &phone).await?;
     let body = SentSmsCode {
         challenge,
         expires_in: SmsChallenge::VALID_MS / 1_000,
         resend_in: SmsChallenge::PAUSE_MS / 1_000,
     };
-    Ok(Reply::json(Success::Accepted, &body))
+    Ok(Accepted::new(&body))
 }
 
 /// A code works once, so all that can reject a request comes before its use.
@@ -226,9 +209,9 @@ fn checked_name(call: &Call, name: Option<TypedLabel>) -> ApiResult<Option<Strin
     Ok(name)
 }
 
-async fn sign_in_by_sms(mut call: Call) -> ApiResult<Reply> {
+async fn sign_in_by_sms(mut call: Call, sent: ApiResult<SentBody<SmsSignIn>>) -> ApiResult<Json<SignedInCustomerView>> {
     call.count_write()?;
-    let SmsSignIn { phone, code, challenge, name, invite_code } = parse(&call.body().await?)?;
+    let SmsSignIn { phone, code, challenge, name, invite_code } = sent?.parse()?;
     let name = checked_name(&call, name)?;
     let proven = prove_phone(&call, &phone, &code, challenge.as_deref()).await?;
     let cookie = known_browser_cookie(&call, &proven.subject);
@@ -236,28 +219,38 @@ async fn sign_in_by_sms(mut call: Call) -> ApiResult<Reply> {
     Ok(sign_in(&mut call, &user, invite_code).await?.cookie(cookie))
 }
 
-async fn sign_in_by_wechat(mut call: Call) -> ApiResult<Reply> {
+async fn sign_in_by_wechat(
+    mut call: Call,
+    sent: ApiResult<SentBody<WechatSignIn>>,
+) -> ApiResult<Json<SignedInCustomerView>> {
     call.count_write()?;
-    let WechatSignIn { code, app_id, state, name, invite_code } = parse(&call.body().await?)?;
+    let WechatSignIn { code, app_id, state, name, invite_code } = sent?.parse()?;
     let name = checked_name(&call, name)?;
     let (openid, unionid) = prove_user(&call, &WechatCode { code, app_id, state }).await?;
     let identities = [openid].into_iter().chain(unionid).collect();
     sign_in(&mut call, &ProvenUser { identities, name, verified_email: None }, invite_code).await
 }
 
-async fn sign_in_by_alipay(mut call: Call) -> ApiResult<Reply> {
+async fn sign_in_by_alipay(
+    mut call: Call,
+    sent: ApiResult<SentBody<AlipaySignIn>>,
+) -> ApiResult<Json<SignedInCustomerView>> {
     call.count_write()?;
-    let AlipaySignIn { code, name, invite_code } = parse(&call.body().await?)?;
+    let AlipaySignIn { code, name, invite_code } = sent?.parse()?;
     let name = checked_name(&call, name)?.or_else(|| Some(ALIPAY_NAME.to_owned()));
 
     let identities = prove_alipay_user(&mut call, &code).await?;
     sign_in(&mut call, &ProvenUser { identities, name, verified_email: None }, invite_code).await
 }
 
-pub async fn sign_in(call: &mut Call, user: &ProvenUser, invite_code: Option<String>) -> ApiResult<Reply> {
+pub async fn sign_in(
+    call: &mut Call,
+    user: &ProvenUser,
+    invite_code: Option<String>,
+) -> ApiResult<Json<SignedInCustomerView>> {
     let customer = enter(call, user).await?;
     let invitation = call.accept_invitation(customer.account_id, invite_code.as_deref()).await?;
-    begin_with(call, customer.account_id.0, customer, Success::Ok, invitation).await
+    begin_with(call, customer.account_id.0, customer, invitation).await
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -266,12 +259,12 @@ struct WechatPage {
     url: String,
 }
 
-async fn begin_visit(mut call: Call) -> ApiResult<Reply> {
+async fn begin_visit(call: Call, sent: ApiResult<SentBody<WechatVisit>>) -> ApiResult<Json<WechatPage>> {
     call.count_write()?;
-    let WechatVisit { return_to, app_id, silent } = parse(&call.body().await?)?;
+    let WechatVisit { return_to, app_id, silent } = sent?.parse()?;
     let view = read(&call.api, Consistency::Local, None).await?;
     let (url, cookie) = authorize(&call, &view, app_id.as_deref(), &return_to, silent)?;
-    Ok(Reply::json(Success::Ok, &WechatPage { url }).cookie(cookie))
+    Ok(Json::new(&WechatPage { url }).cookie(cookie))
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -284,23 +277,23 @@ struct OpenidProof {
     expires_in: i64,
 }
 
-async fn prove_openid(mut call: Call) -> ApiResult<Reply> {
+async fn prove_openid(call: Call, sent: ApiResult<SentBody<WechatCode>>) -> ApiResult<Json<OpenidProof>> {
     call.count_write()?;
-    let given = parse::<WechatCode>(&call.body().await?)?;
+    let given = sent?.parse()?;
     let (ProvenIdentity { app_id, subject, .. }, _) = prove_user(&call, &given).await?;
     Ok(proof_reply(&call, app_id.unwrap_or_default(), &subject))
 }
 
-async fn prove_alipay_openid(mut call: Call) -> ApiResult<Reply> {
+async fn prove_alipay_openid(call: Call, sent: ApiResult<SentBody<AlipayCode>>) -> ApiResult<Json<OpenidProof>> {
     call.count_write()?;
-    let AlipayCode { code } = parse(&call.body().await?)?;
+    let AlipayCode { code } = sent?.parse()?;
     let (app, identities) = exchange_code(&call, &code).await?;
     Ok(proof_reply(&call, app.app_id().to_owned(), &identities[0].subject))
 }
 
-fn proof_reply(call: &Call, app_id: String, openid: &str) -> Reply {
+fn proof_reply(call: &Call, app_id: String, openid: &str) -> Json<OpenidProof> {
     let proof = openid_proof(&call.api, &app_id, openid);
-    Reply::json(Success::Ok, &OpenidProof { app_id, openid_proof: proof, expires_in: OPENID_PROOF_S })
+    Json::new(&OpenidProof { app_id, openid_proof: proof, expires_in: OPENID_PROOF_S })
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -312,9 +305,9 @@ struct WechatPageToSign {
     app_id: Option<String>,
 }
 
-async fn js_config(mut call: Call) -> ApiResult<Reply> {
+async fn js_config(call: Call, sent: ApiResult<SentBody<WechatPageToSign>>) -> ApiResult<Json<WechatJsConfig>> {
     call.count_write()?;
-    let WechatPageToSign { path, app_id } = parse(&call.body().await?)?;
+    let WechatPageToSign { path, app_id } = sent?.parse()?;
     let config = sign_page(&call, app_id.as_deref(), &path).await?;
-    Ok(Reply::json(Success::Ok, &config))
+    Ok(Json::new(&config))
 }

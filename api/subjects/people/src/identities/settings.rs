@@ -109,7 +109,7 @@ fn changes(call: &Call, given: SignInSettingsPatch) -> ApiResult<FieldChanges> {
         let List(countries) = check_length(&mut check, "/sms_countries", countries);
         for (row, code) in countries.iter().enumerate() {
             if Country::of(code).is_none_or(|country| country.calling_code.is_empty()) {
-                let message = format_args!("must be a country with a calling code, such as CN");
+                let message = "must be a country with a calling code, such as CN";
                 check.wrong(format_args!("/sms_countries/{row}"), "INVALID", message);
             }
         }
@@ -170,7 +170,7 @@ fn read_apps(
         let WechatAppBody { app_id, kind, app_secret } = app;
         let is_word = (3..=32).contains(&app_id.len()) && app_id.bytes().all(|byte| byte.is_ascii_alphanumeric());
         if !is_word || !app_id.starts_with("wx") || apps.iter().any(|other| other.app_id == app_id) {
-            let message = format_args!("must begin with wx, and differ from that of every other app");
+            let message = "must begin with wx, and differ from that of every other app";
             check.wrong(format_args!("/wechat_apps/{row}/app_id"), "INVALID", message);
         }
         if let Some(secret) = app_secret {

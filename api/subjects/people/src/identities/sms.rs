@@ -9,7 +9,6 @@ use agora_api_base::{
         identity::read,
         sms_codes::{challenge_of, challenge_token, number_hash, sms_code},
     },
-    documents::{json_text, write_unkeyed},
     endpoint::Call,
     keyring::RingKey,
     kinds::{Notification, NotificationChannel, NotificationTemplate, Scene, SmsChallenge, SmsChallengeAction},
@@ -22,10 +21,10 @@ use agora_api_base::{
     state::ApiState,
 };
 use agora_domain::{
-    Command, Uid,
+    Command, ErrorText, Uid,
     buyers::{IdentityKind, ProvenIdentity},
     country::{Country, mobile_number},
-    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    document::{DocumentBody, DocumentRequest},
     messages::{ChannelService, Medium},
     typed::plain_code,
 };
@@ -77,8 +76,8 @@ fn checked_number(api: &ApiState, view: &ReadView, typed: &str) -> ApiResult<Str
         None => check.wrong("/phone", "INVALID", "must be a whole mobile number"),
         Some(number) if allowed.any(|country| number[1..].starts_with(country.calling_code.as_str())) => {}
         Some(_) => {
-            let list = countries.join(", ");
-            check.wrong("/phone", "INVALID", format_args!("must be a mobile number of {list}"));
+            let message = ErrorText::new("must be a mobile number of {list}").with("list", countries.join(", "));
+            check.wrong("/phone", "INVALID", message);
         }
     }
     Ok(check.done(number)?)
@@ -145,21 +144,17 @@ pub async fn send_code(call: &Call, typed: &str) -> ApiResult<String> {
     if settings.sms_abuse_limited {
         challenge = challenge.requested_from(network, latest);
     }
-    let challenge = json_text(&challenge);
-    let (id, if_version) = previous.map(|(document, _)| (document.id, document.version)).unzip();
-    let operation = if id.is_some() { DocumentOperation::Put(challenge) } else { DocumentOperation::Create(challenge) };
+    let stored_challenge = match previous {
+        Some((document, _)) => DocumentRequest::put(document.id, &challenge).if_version(document.version),
+        None => DocumentRequest::create(&challenge),
+    };
     let message = Notification {
         address: Some(phone),
         language: accepted_language(call)?,
         detail: Some(nonce.clone()),
         ..Notification::new(Scene::SignInCode, Medium::Sms, api.lineage().unwrap_or_default(), now_ms)
     };
-    let count = DocumentOperation::Perform(json_text(&counted));
-    let requests = vec![
-        DocumentRequest { kind: SmsCount::KIND.number, id: Some(count_id), if_version: None, operation: count },
-        DocumentRequest { kind: SmsChallenge::KIND.number, id, if_version, operation },
-        message.create(),
-    ];
+    let requests = vec![DocumentRequest::perform::<SmsCount>(count_id, &counted), stored_challenge, message.create()];
     call.write_once(Command::Documents(requests)).await.map_err(|problem| match problem.code {
         Code::LimitExceeded => of_shop(),
         Code::DuplicateExternalId | Code::VersionMismatch => of_number(SmsChallenge::PAUSE_MS),
@@ -201,8 +196,7 @@ fn is_same(given: &str, right: &str) -> bool {
 }
 
 async fn perform(call: &Call, id: Uid, action: SmsChallengeAction) -> ApiResult<()> {
-    let operation = DocumentOperation::Perform(json_text(&action));
-    match write_unkeyed::<SmsChallenge>(call, Some(id), None, operation).await {
+    match call.write_once(DocumentRequest::perform::<SmsChallenge>(id, &action)).await {
         Err(problem) if matches!(problem.code, Code::InvalidTransition | Code::NotFound) => Err(invalid_code()),
         written => written.map(drop),
     }

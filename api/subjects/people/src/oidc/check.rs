@@ -5,10 +5,7 @@ use agora_api_base::{
     access::{auth::Access, identity::read},
     documents::{self, path_id},
     endpoint::{Call, Endpoint},
-    response::{
-        problem::{ApiResult, Success},
-        reply::Reply,
-    },
+    response::{problem::ApiResult, typed::Json},
 };
 use agora_connectors::OidcClient;
 use agora_domain::people::Permission;
@@ -31,8 +28,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .requires(Access::Shop)
             .needs(Permission::StaffWrite)
             .about("Checks that an identity provider responds, and does not refuse the client's id and secret.")
-            .may_fail_with(START_ERRORS)
-            .returns::<IdentityProviderCheck>(),
+            .may_fail_with(START_ERRORS),
     ]
 }
 
@@ -42,7 +38,7 @@ struct IdentityProviderCheck {
     redirect_uri: String,
 }
 
-async fn check(call: Call) -> ApiResult<Reply> {
+async fn check(call: Call) -> ApiResult<Json<IdentityProviderCheck>> {
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     let provider: IdentityProvider = documents::find(&view, path_id::<IdentityProvider>(&call)?)?.read()?;
     let redirect_uri =
@@ -53,5 +49,5 @@ async fn check(call: Call) -> ApiResult<Reply> {
     let secret = client_secret(&call.api, &provider)?;
     let client = OidcClient::discover(&call.api.part::<IdentityNetwork>().http, &provider.issuer, &provider.client_id);
     at_provider(&call.api, &provider, async { client.await?.check_secret(&secret, &visit).await }).await?;
-    Ok(Reply::json(Success::Ok, &IdentityProviderCheck { redirect_uri: visit.redirect_uri }))
+    Ok(Json::new(&IdentityProviderCheck { redirect_uri: visit.redirect_uri }))
 }

@@ -4,14 +4,14 @@
 use agora_actors::ReadView;
 use agora_api_base::{
     config::ApiConfig,
-    documents::{self, DocumentView, FieldChanges, path_id, remove_fields, show_written},
-    endpoint::{Call, Endpoint, written_document},
+    documents::{self, DocumentView, FieldChanges, remove_fields},
+    endpoint::{Call, Endpoint, SentBody},
     forms::{Form, FormBody, PatchBody, RuleWrite},
     parts::Part,
-    request::check::Check,
+    request::{check::Check, headers::Expected},
     response::{
-        problem::{ApiResult, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Problem},
+        typed::{Created, Json},
     },
 };
 use agora_connectors::{OidcClient, OidcDirectory, TargetClient, TargetRules};
@@ -60,9 +60,7 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::write(Method::POST, PATH, "createIdentityProvider", create)
             .needs(Permission::StaffWrite)
-            .about("Adds an OpenID Connect provider for staff or for customers.")
-            .body::<FormBody<NewIdentityProvider>>()
-            .creates::<DocumentView<IdentityProvider>>(),
+            .about("Adds an OpenID Connect provider for staff or for customers."),
         documents::list::<IdentityProvider>(PATH, "listIdentityProviders", |_| Ok(ListKey::ALL))
             .needs(Permission::StaffRead)
             .about("Lists the identity providers, oldest first.")
@@ -72,10 +70,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Returns an identity provider, without its secret."),
         Endpoint::write(Method::PATCH, ONE, "changeIdentityProvider", patch)
             .needs(Permission::StaffWrite)
-            .about("Changes an identity provider, if `If-Match` names its version. The issuer cannot change.")
-            .versioned()
-            .body::<PatchBody<WithoutIssuer>>()
-            .returns::<DocumentView<IdentityProvider>>(),
+            .about("Changes an identity provider, if `If-Match` names its version. The issuer cannot change."),
     ]
 }
 
@@ -152,8 +147,11 @@ fn content(call: &Call, check: &mut Check, given: NewIdentityProvider) -> String
     content.into_json()
 }
 
-async fn create(mut call: Call) -> ApiResult<Reply> {
-    let write = RuleWrite::receive(&mut call, None).await?;
+async fn create(
+    call: Call,
+    sent: SentBody<FormBody<NewIdentityProvider>>,
+) -> ApiResult<Created<DocumentView<IdentityProvider>>> {
+    let write = RuleWrite::new(&call, &sent).await?;
     let command = |write: &RuleWrite| {
         let content = write.read(|reader| {
             let given = from_value(reader.content(&NEW_FORM, &write.given, &Value::Null)?).map_err(Problem::storage)?;
@@ -161,15 +159,16 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
         })?;
         write.request::<IdentityProvider>(DocumentOperation::Create(content)).map(Command::Document)
     };
-    let written = write.submit(&call, command).await?;
-    let document = written_document(&written)?;
-    let location = format!("{PATH}/{}", DocumentId::<IdentityProvider>::from(document.id));
-    Ok(show_written::<IdentityProvider>(&written, document, Success::Created)?.at(location))
+    documents::created(&write.submit(&call, command).await?, PATH)
 }
 
-async fn patch(mut call: Call) -> ApiResult<Reply> {
-    let id = path_id::<IdentityProvider>(&call)?.uid();
-    let write = RuleWrite::receive(&mut call, Some(id)).await?;
+async fn patch(
+    call: Call,
+    id: DocumentId<IdentityProvider>,
+    expected: Expected,
+    sent: SentBody<PatchBody<WithoutIssuer>>,
+) -> ApiResult<Json<DocumentView<IdentityProvider>>> {
+    let write = RuleWrite::changing(&call, id.uid(), expected, &sent).await?;
     let command = |write: &RuleWrite| {
         let patch = write.read(|reader| {
             let WithoutIssuer(given) =
@@ -178,6 +177,5 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
         })?;
         write.request::<IdentityProvider>(DocumentOperation::Patch(patch)).map(Command::Document)
     };
-    let written = write.submit(&call, command).await?;
-    show_written::<IdentityProvider>(&written, written_document(&written)?, Success::Ok)
+    documents::shown(&write.submit(&call, command).await?)
 }

@@ -10,21 +10,19 @@ use agora_api_base::{
         identity::read,
         person::Person,
     },
-    documents::{find, path_id},
-    endpoint::{Call, Endpoint},
+    documents::find,
+    endpoint::{Call, Endpoint, JsonBody, SentBody},
     hosts::console_url,
-    request::body::parse,
     response::{
-        problem::{ApiResult, Code, Details, FieldError, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Details, FieldError, Problem},
         schema::{about, id},
+        typed::Json,
     },
     shared::settings::settings_in,
 };
 use agora_connectors::OidcVisit;
 use agora_domain::{
-    Document,
-    document::{DocumentBody, DocumentId},
+    document::{DocumentBody, DocumentId, Stored},
     id::PrefixedId,
     people::{Actor, Staff, StaffAction, StaffIdentity},
 };
@@ -50,31 +48,23 @@ const COOKIE: (&str, &str) = ("agora_oidc", "/api/v2/auth/oidc");
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/auth/oidc/providers", Access::Public, "listSignInProviders", offered)
-            .about("Returns the providers at which staff can sign in.")
-            .returns::<SignInProviders>(),
+            .about("Returns the providers at which staff can sign in."),
         Endpoint::get("/api/v2/auth/oidc/start", Access::SignIn, "startSignInAtProvider", start)
             .about("Returns the provider's page that leads back to the console with a code, and sets a cookie.")
             .reads(&["provider_id"])
             .describes(|name| (name == "provider_id").then(|| about(provider_id(), "Default: the only provider.")))
-            .may_fail_with(START_ERRORS)
-            .returns::<OidcPage>(),
+            .may_fail_with(START_ERRORS),
         Endpoint::sign_in("/api/v2/auth/oidc/callback", "signInByProvider", callback)
             .about("Signs in a member of staff with the provider's code and the cookie.")
-            .body::<OidcCallback>()
-            .may_fail_with(&[Code::MfaRequired, Code::LinkExpired, Code::SignInUnavailable, Code::ProviderError])
-            .returns::<SignedInStaffView>(),
+            .may_fail_with(&[Code::MfaRequired, Code::LinkExpired, Code::SignInUnavailable, Code::ProviderError]),
         Endpoint::sign_in("/api/v2/me/oidc/{identity_provider_id}/link", "linkProviderAccount", link)
             .requires(Access::Staff)
             .about("Starts a sign-in that links the account at the provider to this member, whatever its address.")
-            .body::<StaffConfirmation>()
-            .may_fail_with(START_ERRORS)
-            .returns::<OidcPage>(),
+            .may_fail_with(START_ERRORS),
         Endpoint::sign_in("/api/v2/me/oidc/unlink", "unlinkProviderAccounts", unlink)
             .requires(Access::Staff)
             .about("Unlinks this member's accounts at all providers. All other sessions end.")
-            .body::<StaffConfirmation>()
-            .may_fail_with(&[Code::InvalidTransition])
-            .returns::<SignedInStaffView>(),
+            .may_fail_with(&[Code::InvalidTransition]),
     ]
 }
 
@@ -109,13 +99,13 @@ struct SignInProviders {
     redirect_uri: Option<String>,
 }
 
-async fn offered(call: Call) -> ApiResult<Reply> {
+async fn offered(call: Call) -> ApiResult<Json<SignInProviders>> {
     let view = read(&call.api, Consistency::Local, None).await?;
     let body = SignInProviders { data: providers::of_staff(&view)?, redirect_uri: redirect_uri(&call, &view)? };
-    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+    Ok(Json::new(&body).read(&view))
 }
 
-async fn start(call: Call) -> ApiResult<Reply> {
+async fn start(call: Call) -> ApiResult<Json<OidcPage>> {
     call.count_write()?;
     let named =
         call.query()?.read("provider_id", "the id of a provider", |text| DocumentId::parse_prefixed(text).ok())?;
@@ -127,23 +117,27 @@ async fn start(call: Call) -> ApiResult<Reply> {
     lead_to(&call, provider_id, None).await
 }
 
-async fn link(mut call: Call) -> ApiResult<Reply> {
-    let provider_id = path_id(&call)?;
-    let (member, staff) = confirm_member(&mut call).await?;
-    lead_to(&call, provider_id, Some((member.id.into(), staff.sign_in_epoch))).await
+async fn link(
+    call: Call,
+    provider_id: DocumentId<IdentityProvider>,
+    JsonBody(given): JsonBody<StaffConfirmation>,
+) -> ApiResult<Json<OidcPage>> {
+    let member = confirm_member(&call, given).await?;
+    lead_to(&call, provider_id, Some((member.id, member.sign_in_epoch))).await
 }
 
-async fn unlink(mut call: Call) -> ApiResult<Reply> {
-    let (member, staff) = confirm_member(&mut call).await?;
-    if staff.identities.is_empty() {
+async fn unlink(mut call: Call, JsonBody(given): JsonBody<StaffConfirmation>) -> ApiResult<Json<SignedInStaffView>> {
+    let member = confirm_member(&call, given).await?;
+    if member.identities.is_empty() {
         return Err(Problem::new(Code::InvalidTransition, "you have no linked account"));
     }
-    if staff.needs_password {
+    if member.needs_password {
         let detail = "you could not sign in again: request a link for a password, which also unlinks your accounts";
         return Err(Problem::new(Code::InvalidTransition, detail));
     }
-    let (id, staff) = (member.id, perform_on(&call, member, Some(StaffAction::Unlink)).await?);
-    begin(&mut call, id, staff, Success::Ok).await
+    let id = member.id.uid();
+    let staff = perform_on(&call, member, Some(StaffAction::Unlink)).await?;
+    begin(&mut call, id, staff).await
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -152,37 +146,41 @@ struct OidcPage {
     url: String,
 }
 
-async fn lead_to(call: &Call, provider_id: DocumentId<IdentityProvider>, linking: LinkingMember) -> ApiResult<Reply> {
+async fn lead_to(
+    call: &Call,
+    provider_id: DocumentId<IdentityProvider>,
+    linking: LinkingMember,
+) -> ApiResult<Json<OidcPage>> {
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     let provider = find_provider(&view, provider_id, false)?;
     let redirect_uri = redirect_uri(call, &view)?;
     drop(view);
     let (url, visit) = begin_visit(call, &provider, redirect_uri).await?;
     let sealed = seal_step(&call.api, PURPOSE, &VisitCookie { provider_id, visit, linking });
-    Ok(Reply::json(Success::Ok, &OidcPage { url }).cookie(cookie(call, &sealed, STEP_S)))
+    Ok(Json::new(&OidcPage { url }).cookie(cookie(call, &sealed, STEP_S)))
 }
 
-async fn callback(mut call: Call) -> ApiResult<Reply> {
+async fn callback(mut call: Call, sent: ApiResult<SentBody<OidcCallback>>) -> ApiResult<Json<SignedInStaffView>> {
     call.count_write()?;
-    let given: OidcCallback = parse(&call.body().await?)?;
+    let given = sent?.parse()?;
     let state: VisitCookie = open_step(&call.api, PURPOSE, cookie_value(&call, COOKIE.0).unwrap_or_default())?;
     let (provider, user) = identify(&mut call, state.provider_id, &state.visit, given).await?;
     let identity = StaffIdentity { issuer: provider.issuer, subject: user.subject };
     let email = user.verified_email;
     let member =
         member_with(&read(&call.api, Consistency::Linearizable, None).await?, &identity, email, state.linking)?;
-    let (id, staff) = (member.id, member.read::<Staff>()?);
-    if !staff.may_sign_in() {
+    let id = member.id.uid();
+    if !member.may_sign_in() {
         return Err(unknown_member());
     }
-    let link = (!staff.identities.contains(&identity)).then_some(StaffAction::Link(identity));
+    let link = (!member.identities.contains(&identity)).then_some(StaffAction::Link(identity));
     // A member who links an account has just given a code.
-    if state.linking.is_none() || !staff.has_second_factor {
-        demand_code(&call, id, &staff, link.clone())?;
+    if state.linking.is_none() || !member.has_second_factor {
+        demand_code(&call, id, &member, link.clone())?;
     }
     call.act_as(Actor::Staff(id));
     let staff = perform_on(&call, member, link).await?;
-    Ok(begin(&mut call, id, staff, Success::Ok).await?.cookie(cookie(&call, "", 0)))
+    Ok(begin(&mut call, id, staff).await?.cookie(cookie(&call, "", 0)))
 }
 
 fn member_with(
@@ -190,24 +188,25 @@ fn member_with(
     identity: &StaffIdentity,
     email: Option<String>,
     linking: LinkingMember,
-) -> ApiResult<Document> {
+) -> ApiResult<Stored<Staff>> {
     let linked = view.documents::<Staff>(identity.list_key(), None, 1)?.items.pop();
     if let Some((id, epoch)) = linking {
         if linked.is_some_and(|other| other.id != id.uid()) {
             return Err(refusal("LINKED_ELSEWHERE", "another member of staff signs in with this account"));
         }
-        let member = find(view, id)?;
-        return if member.read::<Staff>()?.sign_in_epoch == epoch { Ok(member) } else { Err(step_expired()) };
+        let member = Stored::<Staff>::of(&find(view, id)?)?;
+        return if member.sign_in_epoch == epoch { Ok(member) } else { Err(step_expired()) };
     }
     if let Some(member) = linked {
-        return Ok(member);
+        return Ok(Stored::of(&member)?);
     }
     let unlinked = |detail| refusal("NOT_LINKED", detail);
     let email = email.ok_or_else(|| unlinked("the provider has verified no address: sign in, and link the account"))?;
     // Unicode's lower case would turn other addresses, such as one with a Kelvin sign, into a member's.
     let member = view.document_by_code::<Staff>(&email.to_ascii_lowercase())?.ok_or_else(unknown_member)?;
+    let member = Stored::<Staff>::of(&member)?;
     // The provider may have given the address to another person.
-    if member.read::<Staff>()?.identities.iter().any(|other| other.issuer == identity.issuer) {
+    if member.identities.iter().any(|other| other.issuer == identity.issuer) {
         return Err(unlinked("the member has another account at this provider: sign in, and link this one"));
     }
     Ok(member)

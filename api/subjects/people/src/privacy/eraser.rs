@@ -8,7 +8,6 @@ use std::{cmp::Reverse, collections::BTreeSet, mem, thread, time::Duration};
 
 use agora_actors::{FeedItem, ReadView};
 use agora_api_base::{
-    documents::json_text,
     documents::row_steps::{EVENTS_AT_ONCE, StepResult, run},
     response::problem::{ApiResult, Code, Problem},
     state::ApiState,
@@ -124,10 +123,6 @@ pub async fn erase_due(api: &ApiState, now_ms: i64) -> ApiResult<()> {
     Err(Problem::new(Code::Overloaded, "the data of an erased customer is still being changed"))
 }
 
-fn write(document: &Document, operation: DocumentOperation) -> Command {
-    Command::Document(DocumentRequest { kind: document.kind, id: Some(document.id), if_version: None, operation })
-}
-
 impl Eraser {
     fn of_due(view: &ReadView, now_ms: i64) -> ApiResult<Self> {
         let settings: PrivacySettings = view.content(PrivacySettings::KIND.only_id())?.unwrap_or_default();
@@ -167,7 +162,7 @@ impl Eraser {
             if let Some(obstacle) = first_obstacle(view, own)? {
                 let pause_ms = (self.now_ms - document.created_ms).clamp(PAUSE_MS_MIN, DAY_MS);
                 let waiting = erasure.waiting(obstacle.reason(), self.now_ms + pause_ms);
-                return Ok((Some(write(&document, DocumentOperation::Put(json_text(&waiting)))), false));
+                return Ok((Some(DocumentRequest::put(document.id, &waiting).into()), false));
             }
             // A buyer must not be able to destroy the proof of a delivery, and then dispute it.
             let is_by_buyer = erasure.requested_by.parse::<Actor>().is_ok_and(Actor::is_buyer);
@@ -275,18 +270,13 @@ impl Eraser {
             if let Ok(review) = document.read::<Review>()
                 && let Some(part) = scope.kept_part(&review)
             {
-                let operation = DocumentOperation::Put(json_text(&part));
-                let request = DocumentRequest {
-                    kind: document.kind,
-                    id: Some(document.id),
-                    if_version: Some(document.version),
-                    operation,
-                };
+                let request = DocumentRequest::put(document.id, &part).if_version(document.version);
                 return (part != review).then_some(Command::Document(request));
             }
 
             if document.kind == ImportPart::KIND.number || personal_data(document.kind)?.is_removed {
-                return Some(write(document, DocumentOperation::Remove));
+                let removal = DocumentRequest::of_kind(document.kind, Some(document.id), DocumentOperation::Remove);
+                return Some(removal.into());
             }
             let kind = AnnotatedKind::Customer;
             let annotation = document.read::<Annotation>().ok().filter(|own| own.external_id.is_some())?;
@@ -305,7 +295,7 @@ impl Eraser {
         self.pending.retain(|id| !self.photos.contains(id));
         let step = self.next_write(view, |_, document| {
             let file = document.read::<MediaFile>().ok().filter(|file| !file.is_removed())?;
-            Some(write(document, DocumentOperation::Put(json_text(&MediaFile { is_deleting: true, ..file }))))
+            Some(DocumentRequest::put(document.id, &MediaFile { is_deleting: true, ..file }).into())
         })?;
         if let Some(Command::Document(request)) = &step.0 {
             self.photos.extend(request.id);
@@ -362,6 +352,6 @@ impl Eraser {
             erasure.completed_at = erasure.completed_at.or(Some(Timestamp::clamped(view.state().log_time_ms)));
         }
         erasure.invoice_year = years.into_iter().filter(|year| *year >= self.first_kept_year).min();
-        Ok((Some(write(&document, DocumentOperation::Put(json_text(&erasure)))), false))
+        Ok((Some(DocumentRequest::put(document.id, &erasure).into()), false))
     }
 }

@@ -7,17 +7,14 @@ use std::collections::BTreeSet;
 
 use agora_actors::ReadView;
 use agora_api_base::{
-    documents::{
-        json_text,
-        row_steps::{StepResult, run},
-    },
+    documents::row_steps::{StepResult, run},
     response::problem::{ApiResult, Code},
     state::ApiState,
 };
 use agora_domain::{
     AccountId, Command, Document, OrderId, Uid,
     buyers::{Customer, CustomerAction, CustomerStatus, Registration},
-    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    document::{DocumentBody, DocumentRequest, Stored},
     invoices::OrderBilling,
     people::Actor,
     privacy::{Erasure, disputable_until_ms},
@@ -26,7 +23,6 @@ use agora_domain::{
 };
 
 use super::{eraser::ERASURES_MAX, holdings::orders_of, obstacles::first_obstacle, settings::PrivacySettings};
-use crate::mails::action_on;
 
 /// Maximum number of customers that one step reads, and so of guests in one transaction.
 const STEP_CUSTOMERS_MAX: usize = 50;
@@ -102,10 +98,9 @@ impl GuestSweep {
         for document in self.next_customers(view)? {
             if self.is_due(view, &document)? {
                 let erasure = Erasure::new(AccountId(document.id), None, Actor::Timer.to_string());
-                let operation = DocumentOperation::Create(json_text(&erasure));
                 let action = CustomerAction::Erase { at: Timestamp::clamped(self.now_ms) };
-                requests.push(DocumentRequest { kind: Erasure::KIND.number, id: None, if_version: None, operation });
-                requests.push(action_on::<Customer>(&document, &action));
+                requests.push(DocumentRequest::create(&erasure));
+                requests.push(Stored::<Customer>::of(&document)?.request(&action));
                 self.closed += 1;
             }
         }

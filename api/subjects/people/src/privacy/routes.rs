@@ -3,28 +3,25 @@
 use agora_actors::{Consistency, OrderFilter, ReadView};
 use agora_api_base::{
     access::{auth::Access, identity::read},
-    documents::{self, DocumentView, json_text, show_written, sorted_page},
-    endpoint::{Call, Endpoint, written_document},
+    documents::{self, DocumentView, sorted_page_of},
+    endpoint::{Call, Endpoint, NoBody, OptionalBody, SentBody},
     forms::{
         Form, NewBody,
         replace::{self, ReplacedView},
     },
-    request::{
-        body::{Nothing, parse_or_empty},
-        headers::Reading,
-    },
+    request::headers::{Expected, Reading},
     response::{
         page::PageView,
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
         schema::{about, id},
+        typed::{Accepted, Json},
     },
     shared::approvals::approval_rules,
 };
 use agora_domain::{
     AUDIT_LEVEL, AccountId, AccountKind, Command,
     buyers::{Customer, CustomerAction, Registration},
-    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
+    document::{DocumentBody, DocumentRequest, ListKey},
     id::PrefixedId,
     people::Permission,
     privacy::Erasure,
@@ -51,29 +48,22 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/customers/{account_id}/export", Access::Shop, "exportPersonalData", export_customer)
             .needs(Permission::CustomersRead)
-            .about("Returns a file with a customer's data and the notes of staff. Also needs `orders:read` and `payments:read`.")
-            .returns::<PersonalDataFile>(),
+            .about("Returns a file with a customer's data and the notes of staff. Also needs `orders:read` and `payments:read`."),
         Endpoint::get("/api/v2/me/export", Access::Customer, "exportOwnData", export_own)
-            .about("Returns a file with the data of the customer who has signed in.")
-            .returns::<PersonalDataFile>(),
+            .about("Returns a file with the data of the customer who has signed in."),
         Endpoint::write(Method::POST, "/api/v2/customers/{account_id}/erase", "eraseCustomer", erase_customer)
             .needs(Permission::CustomersWrite)
             .about("Closes an account and erases its personal data for good, also from orders and the history.")
-            .optional_body::<Nothing>()
-            .may_fail_with(&[Code::InUse])
-            .starts::<DocumentView<Erasure>>(),
+            .may_fail_with(&[Code::InUse]),
         Endpoint::write(Method::POST, "/api/v2/me/erase", "eraseOwnAccount", erase_own)
             .requires(Access::Customer)
             .about("Closes the customer's own account and erases its personal data for good. All sessions end.")
-            .optional_body::<OwnErasure>()
-            .may_fail_with(&[Code::InUse])
-            .starts::<DocumentView<Erasure>>(),
+            .may_fail_with(&[Code::InUse]),
         Endpoint::get(ERASURES, Access::Shop, "listErasures", list)
             .needs(Permission::CustomersRead)
             .about("Lists erasures, the newest first.")
             .reads(&["customer_id", "limit", "cursor"])
-            .describes(|name| (name == "customer_id").then(|| about(id("acc_"), "Selects those of one account.")))
-            .returns::<PageView<DocumentView<Erasure>>>(),
+            .describes(|name| (name == "customer_id").then(|| about(id("acc_"), "Selects those of one account."))),
         documents::read::<Erasure>("/api/v2/erasures/{erasure_id}", "getErasure")
             .needs(Permission::CustomersRead)
             .about("Returns the progress of an erasure."),
@@ -81,11 +71,8 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::SettingsRead)
             .about("Returns how long guests, invoices and carts keep personal data."),
         Endpoint::write(Method::PUT, SETTINGS, "replacePrivacySettings", put_settings)
-            .versioned()
             .needs(Permission::SettingsWrite)
-            .about("Sets how long guests, invoices and carts keep personal data. Shorter times also apply to earlier erasures.")
-            .body::<NewBody<PrivacySettings>>()
-            .returns::<ReplacedView<PrivacySettings>>(),
+            .about("Sets how long guests, invoices and carts keep personal data. Shorter times also apply to earlier erasures."),
     ]
 }
 
@@ -112,7 +99,7 @@ fn own_accounts(view: &ReadView, id: AccountId, trusts_email: bool) -> ApiResult
     Ok(accounts)
 }
 
-async fn export_customer(call: Call) -> ApiResult<Reply> {
+async fn export_customer(call: Call) -> ApiResult<Json<PersonalDataFile>> {
     let id = call.account_id()?;
     if !(call.caller.sees_contacts && call.may(Permission::OrdersRead) && call.may(Permission::PaymentsRead)) {
         let detail = "the export needs orders:read, payments:read and unmasked contact data: ask an owner";
@@ -121,14 +108,14 @@ async fn export_customer(call: Call) -> ApiResult<Reply> {
     export_account(&call, id).await
 }
 
-async fn export_own(call: Call) -> ApiResult<Reply> {
+async fn export_own(call: Call) -> ApiResult<Json<PersonalDataFile>> {
     export_account(&call, AccountId(call.caller.person()?)).await
 }
 
-async fn export_account(call: &Call, id: AccountId) -> ApiResult<Reply> {
+async fn export_account(call: &Call, id: AccountId) -> ApiResult<Json<PersonalDataFile>> {
     let view = call.view(Reading::One).await?;
     let accounts = own_accounts(&view, id, false)?;
-    export::send(call, view, accounts).await
+    export::send(call, view, accounts).await.map(Json::unchecked)
 }
 
 #[derive(Default, Deserialize, JsonSchema)]
@@ -138,15 +125,17 @@ struct OwnErasure {
     current_password: Option<String>,
 }
 
-async fn erase_own(mut call: Call) -> ApiResult<Reply> {
-    let given: OwnErasure = parse_or_empty(&call.body().await?)?;
+async fn erase_own(
+    call: Call,
+    OptionalBody(given): OptionalBody<OwnErasure>,
+) -> ApiResult<Accepted<DocumentView<Erasure>>> {
     confirm_customer(&call, given.current_password).await?;
     erase(&call, AccountId(call.caller.person()?)).await
 }
 
-async fn erase_customer(mut call: Call) -> ApiResult<Reply> {
+async fn erase_customer(call: Call, body: ApiResult<NoBody>) -> ApiResult<Accepted<DocumentView<Erasure>>> {
     let id = call.account_id()?;
-    let Nothing {} = parse_or_empty(&call.body().await?)?;
+    body?;
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     // An erasure also removes the address to which goods were sent.
     if approval_rules(&call, &view)?.needs_second_person() {
@@ -156,7 +145,7 @@ async fn erase_customer(mut call: Call) -> ApiResult<Reply> {
 }
 
 /// The job checks for open business again, so an order that is placed at the same time keeps its address.
-async fn erase(call: &Call, id: AccountId) -> ApiResult<Reply> {
+async fn erase(call: &Call, id: AccountId) -> ApiResult<Accepted<DocumentView<Erasure>>> {
     let key = call.key_of_content(id.to_string().as_bytes())?;
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     call.require_level(AUDIT_LEVEL)?;
@@ -169,36 +158,33 @@ async fn erase(call: &Call, id: AccountId) -> ApiResult<Reply> {
         ensure_customer(call, id).await?;
     }
     let view = read(&call.api, Consistency::Linearizable, None).await?;
-    let action = json_text(&CustomerAction::Erase { at: Timestamp::clamped(call.api.shop.wall_ms()) });
-    let request = |kind, id, operation| DocumentRequest { kind, id, if_version: None, operation };
+    let action = CustomerAction::Erase { at: Timestamp::clamped(call.api.shop.wall_ms()) };
     let mut requests = Vec::new();
     for (customer_id, last_order_at) in own_accounts(&view, id, !call.caller.is_buyer())? {
         let erasure = Erasure::new(customer_id, last_order_at, call.requester().actor.to_string());
-        requests.push(request(Erasure::KIND.number, None, DocumentOperation::Create(json_text(&erasure))));
+        requests.push(DocumentRequest::create(&erasure));
         if last_order_at.is_none() {
-            requests.push(request(
-                Customer::KIND.number,
-                Some(customer_id.0),
-                DocumentOperation::Perform(action.clone()),
-            ));
+            requests.push(DocumentRequest::perform::<Customer>(customer_id.0, &action));
         }
     }
     let written = call.write_under(key, Command::Documents(requests)).await?;
-    let document = written_document(&written)?;
-    let location = format!("{ERASURES}/{}", DocumentId::<Erasure>::from(document.id));
-    Ok(show_written::<Erasure>(&written, document, Success::Accepted)?.at(location))
+    Ok(documents::shown(&written)?.at(documents::location::<Erasure>(&written, ERASURES)?))
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
+async fn list(call: Call) -> ApiResult<Json<PageView<DocumentView<Erasure>>>> {
     let customer =
         call.query()?.read_given("customer_id", "the id of an account", |text| AccountId::parse_prefixed(text).ok())?;
-    sorted_page::<Erasure, _>(&call, customer.map_or(ListKey::ALL, Erasure::of_customer), true, |_, document| {
+    sorted_page_of::<Erasure, _>(&call, customer.map_or(ListKey::ALL, Erasure::of_customer), true, |_, document| {
         DocumentView::<Erasure>::new(document, document.index).map(Some)
     })
     .await
 }
 
-async fn put_settings(call: Call) -> ApiResult<Reply> {
+async fn put_settings(
+    call: Call,
+    expected: ApiResult<Expected>,
+    sent: ApiResult<SentBody<NewBody<PrivacySettings>>>,
+) -> ApiResult<Json<ReplacedView<PrivacySettings>>> {
     let id = PrivacySettings::KIND.only_id();
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     let may_erase = call.may(Permission::CustomersWrite) && !approval_rules(&call, &view)?.needs_second_person();
@@ -215,5 +201,6 @@ async fn put_settings(call: Call) -> ApiResult<Reply> {
         }
         Ok(())
     };
-    replace::put(&FORM, call, id, accept).await
+    let write = replace::begin(&call, id, expected?, &sent?).await?;
+    replace::finish(&FORM, &call, write, accept).await
 }

@@ -7,17 +7,17 @@
 use agora_actors::Consistency;
 use agora_api_base::{
     access::{identity::read, person::Person},
-    endpoint::Call,
-    request::body::parse,
+    endpoint::{Call, SentBody},
     response::{
-        problem::{ApiResult, Code, Details, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Details, Problem},
+        typed::Json,
     },
     shared::settings::settings_in,
 };
 use agora_domain::{
     Uid,
     document::DocumentId,
+    id::PrefixedId,
     people::{Actor, Staff, StaffAction},
 };
 use schemars::JsonSchema;
@@ -31,6 +31,7 @@ use super::{
 };
 use crate::{
     session_steps::begin_with,
+    sign_in::SignedInStaffView,
     staff_secrets::{encrypt, open_step, seal_step, step_expired},
 };
 
@@ -97,14 +98,14 @@ pub fn demand_code(call: &Call, id: Uid, staff: &Staff, pending: Option<StaffAct
     Err(Problem::new(Code::MfaRequired, detail).with(Details::Coded(details)))
 }
 
-pub async fn verify(mut call: Call) -> ApiResult<Reply> {
+pub async fn verify(mut call: Call, sent: ApiResult<SentBody<SecondStep>>) -> ApiResult<Json<SignedInStaffView>> {
     call.count_write()?;
-    let given: SecondStep = parse(&call.body().await?)?;
+    let given = sent?.parse()?;
     let state: FactorChallenge = open_step(&call.api, PURPOSE, &given.challenge)?;
-    let member = read(&call.api, Consistency::Linearizable, None).await?.document(state.staff_id)?;
+    let id = state.staff_id.uid();
+    let member = read(&call.api, Consistency::Linearizable, None).await?.stored::<Staff>(id)?;
     let mut member = member.ok_or_else(step_expired)?;
-    let (id, staff) = (member.id, member.read::<Staff>()?);
-    if !staff.may_sign_in() || staff.sign_in_epoch != state.sign_in_epoch || staff.email != state.email {
+    if !member.may_sign_in() || member.sign_in_epoch != state.sign_in_epoch || member.email != state.email {
         return Err(step_expired());
     }
     call.act_as(Actor::Staff(id));
@@ -126,5 +127,5 @@ pub async fn verify(mut call: Call) -> ApiResult<Reply> {
         Vec::new()
     };
     let staff = perform_on(&call, member, state.pending).await?;
-    begin_with(&mut call, id, staff, Success::Ok, recovery_codes).await
+    begin_with(&mut call, id, staff, recovery_codes).await
 }

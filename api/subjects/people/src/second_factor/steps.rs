@@ -8,14 +8,14 @@ use agora_api_base::{
         identity::read,
         person::{person_of, session_ended},
     },
-    documents::{find, json_text, write_unkeyed},
+    documents::find,
     endpoint::{Call, written_document},
-    request::body::parse,
     response::problem::{ApiResult, Code, FieldError, Problem},
 };
 use agora_domain::{
-    AUDIT_LEVEL, Command, Document, Uid,
-    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    AUDIT_LEVEL, Command, Uid,
+    document::{DocumentRequest, Stored},
+    id::PrefixedId,
     people::{Credential, Session, Staff, StaffAction},
 };
 use schemars::JsonSchema;
@@ -26,7 +26,7 @@ use super::{
     kind::{FactorProof, SecondFactor, SecondFactorAction},
 };
 use crate::{
-    mails::{action_on, busy_account},
+    mails::busy_account,
     session_steps::{RECENT_MS, check_current_password},
     staff_secrets::{decrypt, step_expired},
 };
@@ -73,8 +73,8 @@ pub async fn use_code(call: &Call, staff: Uid, typed: &str) -> ApiResult<()> {
             decrypt(&call.api, &factor.encrypted_seed).ok_or_else(|| Problem::new(Code::SignInUnavailable, detail))?;
         step_of(&seed, typed, now_ms).map_or(FactorProof::Nothing, FactorProof::Step)
     };
-    let operation = DocumentOperation::Perform(json_text(&SecondFactorAction::Try { proof, now_ms }));
-    match write_unkeyed::<SecondFactor>(call, Some(id), None, operation).await {
+    let action = SecondFactorAction::Try { proof, now_ms };
+    match call.write_once(DocumentRequest::perform::<SecondFactor>(id, &action)).await {
         Ok(written) if written_document(&written)?.read::<SecondFactor>()?.failures == 0 => Ok(()),
         Ok(_) => Err(wrong_code()),
         // The pause has begun since the read. The next request learns its length.
@@ -89,8 +89,7 @@ pub async fn use_code(call: &Call, staff: Uid, typed: &str) -> ApiResult<()> {
 ///
 /// # Errors
 /// 400 for a missing or wrong proof, 429 after several wrong ones.
-pub async fn confirm_member(call: &mut Call) -> ApiResult<(Document, Staff)> {
-    let given: StaffConfirmation = parse(&call.body().await?)?;
+pub async fn confirm_member(call: &Call, given: StaffConfirmation) -> ApiResult<Stored<Staff>> {
     call.require_level(AUDIT_LEVEL)?;
     let (Credential::StaffSession { id: session, .. } | Credential::ScopedSession { id: session, .. }) =
         call.caller.credential
@@ -98,38 +97,39 @@ pub async fn confirm_member(call: &mut Call) -> ApiResult<(Document, Staff)> {
         return Err(session_ended());
     };
     let view = read(&call.api, Consistency::Linearizable, None).await?;
-    let (id, staff) = person_of::<Staff>(&view, session)?;
-    let (member, began_ms) = (find::<Staff>(&view, id.into())?, find::<Session>(&view, session.into())?.created_ms);
+    let (id, _) = person_of::<Staff>(&view, session)?;
+    let member = Stored::<Staff>::of(&find::<Staff>(&view, id.into())?)?;
+    let began_ms = find::<Session>(&view, session.into())?.created_ms;
     drop(view);
     let missing = |field: &str| Problem::invalid(FieldError::body(field, "REQUIRED", "is required"));
-    if staff.has_second_factor {
+    if member.has_second_factor {
         use_code(call, id, &given.code.ok_or_else(|| missing("/code"))?).await?;
     } else if let Some(password) = given.current_password {
-        check_current_password(call, id, &staff, password).await?;
+        check_current_password(call, id, &member.content, password).await?;
     } else if call.api.shop.wall_ms() - began_ms > RECENT_MS {
         return Err(missing("/current_password"));
     }
-    Ok((member, staff))
+    Ok(member)
 }
 
 /// Returns the command that adds, replaces or removes a second factor, and ends the member's sessions.
-pub fn set_factor(call: &Call, member: &Document, new: Option<&SecondFactor>) -> ApiResult<Command> {
+pub fn set_factor(call: &Call, member: &Stored<Staff>, new: Option<&SecondFactor>) -> ApiResult<Command> {
     let action = if new.is_some() { StaffAction::AddSecondFactor } else { StaffAction::RemoveSecondFactor };
-    let request = |id, operation| DocumentRequest { kind: SecondFactor::KIND.number, id, if_version: None, operation };
-    let old = factor_of(&call.api.shop.read_local()?, member.id)?;
-    let mut requests = vec![action_on::<Staff>(member, &action)];
-    requests.extend(old.map(|(id, _)| request(Some(id), DocumentOperation::Remove)));
-    requests.extend(new.map(|new| request(None, DocumentOperation::Create(json_text(new)))));
+    let old = factor_of(&call.api.shop.read_local()?, member.id.uid())?;
+    let mut requests = vec![member.request(&action)];
+    requests.extend(old.map(|(id, _)| DocumentRequest::remove::<SecondFactor>(id)));
+    requests.extend(new.map(DocumentRequest::create));
     Ok(Command::Documents(requests))
 }
 
 /// Submits a command whose first request changes a member, and returns that member.
-pub async fn write_member(call: &Call, command: Command) -> ApiResult<Document> {
-    written_document(&call.write_once(command).await.map_err(busy_account)?).cloned()
+pub async fn write_member(call: &Call, command: Command) -> ApiResult<Stored<Staff>> {
+    let written = call.write_once(command).await.map_err(busy_account)?;
+    Ok(Stored::of(written_document(&written)?)?)
 }
 
 /// Performs an action, if there is one, on the version of a member that was checked.
-pub async fn perform_on(call: &Call, member: Document, action: Option<StaffAction>) -> ApiResult<Staff> {
-    let Some(action) = action else { return Ok(member.read()?) };
-    Ok(write_member(call, Command::Document(action_on::<Staff>(&member, &action))).await?.read()?)
+pub async fn perform_on(call: &Call, member: Stored<Staff>, action: Option<StaffAction>) -> ApiResult<Staff> {
+    let Some(action) = action else { return Ok(member.content) };
+    Ok(write_member(call, member.request(&action).into()).await?.content)
 }
