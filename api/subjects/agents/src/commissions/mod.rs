@@ -5,20 +5,20 @@ mod view;
 use agora_actors::ReadView;
 use agora_api_base::{
     access::{auth::Access, permissions::OpenTo},
-    documents::{self, json_text, path_id},
-    endpoint::{Call, Endpoint, written_document},
-    request::{body::parse_or_empty, check::Check, headers::Reading, inputs::FreeText, parameters},
+    documents::{self, json_text},
+    endpoint::{Call, Endpoint, OptionalBody, written_document},
+    request::{check::Check, headers::Reading, inputs::FreeText, parameters},
     response::{
         page::PageView,
-        problem::{ApiResult, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Problem},
         schema::{about, id},
+        typed::Json,
     },
 };
 use agora_domain::{
     Document, OrderId,
     agents::{Agent, Commission, CommissionStatus, CommissionVerdict},
-    document::{DocumentBody, DocumentId, DocumentOperation, ListKey},
+    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
     id::PrefixedId,
     payments::SignOff,
     people::Permission,
@@ -33,10 +33,10 @@ use crate::access::own_agent;
 
 pub(crate) fn endpoints() -> Vec<Endpoint> {
     let review_as = |path, operation, verdict: fn(SignOff) -> CommissionVerdict| {
-        Endpoint::write(Method::POST, path, operation, move |call: Call| review(call, verdict))
-            .needs(Permission::AgentsWrite)
-            .optional_body::<VerdictBody>()
-            .returns::<CommissionView>()
+        let handler = move |call: Call, id: DocumentId<Commission>, OptionalBody(given): OptionalBody<VerdictBody>| {
+            review(call, id, given, verdict)
+        };
+        Endpoint::write(Method::POST, path, operation, handler).needs(Permission::AgentsWrite)
     };
     vec![
         Endpoint::get("/api/v2/commissions", Access::Shop, "listCommissions", list)
@@ -44,13 +44,11 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
             .open_to(OpenTo::Customers)
             .about("Lists commissions: the newest order first, or those of one order by level. Agents get their own.")
             .reads(&["order_no", "agent_id", "status", "flagged", "limit", "cursor"])
-            .describes(parameter)
-            .returns::<PageView<CommissionView>>(),
+            .describes(parameter),
         Endpoint::get("/api/v2/commissions/{commission_id}", Access::Shop, "getCommission", read)
             .needs(Permission::AgentsRead)
             .open_to(OpenTo::Customers)
-            .about("Returns a commission.")
-            .returns::<CommissionView>(),
+            .about("Returns a commission."),
         review_as("/api/v2/commissions/{commission_id}/accept", "acceptCommission", CommissionVerdict::Accept)
             .about("Accepts a flagged commission, so that it is released when it is due."),
         review_as("/api/v2/commissions/{commission_id}/void", "voidCommission", CommissionVerdict::Void)
@@ -67,7 +65,7 @@ fn parameter(name: &str) -> Option<Value> {
     })
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
+async fn list(call: Call) -> ApiResult<Json<PageView<CommissionView>>> {
     let query = call.query()?;
     let order = call.order_in_query()?;
     let statuses = query.read_choices("status", &CommissionStatus::ALL, CommissionStatus::as_str)?;
@@ -98,7 +96,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
         None if statuses.is_empty() => vec![ListKey::ALL],
         None => statuses.iter().map(|status| status.list()).collect(),
     };
-    documents::merged_page::<Commission, _>(&call, &keys, true, show).await
+    documents::merged_page_of::<Commission, _>(&call, &keys, true, show).await
 }
 
 /// Responds with all commissions of an order, which are at most four, by level.
@@ -106,7 +104,7 @@ fn page_of_order(
     view: &ReadView,
     order: OrderId,
     show: impl Fn(&ReadView, &Document) -> ApiResult<Option<CommissionView>>,
-) -> ApiResult<Reply> {
+) -> ApiResult<Json<PageView<CommissionView>>> {
     let mut data = Vec::new();
     for level in view.order(order)?.map(|order| order.commissions()).unwrap_or_default() {
         if let Some(document) = view.document(DocumentId::<Commission>::from(level.id))? {
@@ -114,7 +112,7 @@ fn page_of_order(
         }
     }
     let body = PageView { data, has_more: false, next_cursor: None, as_of_index: view.index() };
-    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+    Ok(Json::new(&body).read(view))
 }
 
 /// Returns `None` for staff and programs, who see all commissions.
@@ -122,8 +120,7 @@ fn caller_as_agent(call: &Call, view: &ReadView) -> ApiResult<Option<DocumentId<
     call.caller.is_buyer().then(|| own_agent(call, view).map(|(id, _)| id)).transpose()
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
-    let id = path_id::<Commission>(&call)?;
+async fn read(call: Call, id: DocumentId<Commission>) -> ApiResult<Json<CommissionView>> {
     let view = call.view(Reading::One).await?;
     let own = caller_as_agent(&call, &view)?;
     let document = documents::find(&view, id)?;
@@ -132,7 +129,7 @@ async fn read(call: Call) -> ApiResult<Reply> {
         return Err(Problem::not_found(Commission::KIND.name, id.to_string()));
     }
     let body = CommissionView::new(&call, &view, commission, &document)?;
-    Ok(Reply::json(Success::Ok, &body).version(document.version).read(view.index(), view.staleness()))
+    Ok(Json::new(&body).version(document.version).read(&view))
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -142,17 +139,22 @@ struct VerdictBody {
     note: Option<FreeText>,
 }
 
-async fn review(mut call: Call, verdict: fn(SignOff) -> CommissionVerdict) -> ApiResult<Reply> {
-    let id = path_id::<Commission>(&call)?;
-    let VerdictBody { note } = parse_or_empty(&call.body().await?)?;
+async fn review(
+    call: Call,
+    id: DocumentId<Commission>,
+    given: VerdictBody,
+    verdict: fn(SignOff) -> CommissionVerdict,
+) -> ApiResult<Json<CommissionView>> {
     let mut check = Check::default();
-    let note = check.read("/note", note.unwrap_or_default());
+    let note = check.read("/note", given.note.unwrap_or_default());
     let verdict = verdict(SignOff { by: call.principal().public_name(), note: check.done(note)? });
     // Read before the write, because no error may follow its success. It is needed only for names.
     let view = call.view(Reading::One).await?;
     documents::find(&view, id)?;
-    let written = documents::change(&call, id, None, DocumentOperation::Perform(json_text(&verdict))).await?;
+    // The flow makes the action from the verdict.
+    let operation = DocumentOperation::Perform(json_text(&verdict));
+    let written = call.write(DocumentRequest::of_kind(Commission::KIND.number, Some(id.uid()), operation)).await?;
     let document = written_document(&written)?;
     let body = CommissionView::new(&call, &view, document.read()?, document)?;
-    Ok(Reply::json(Success::Ok, &body).version(document.version).written(written.index, written.replayed))
+    Ok(Json::new(&body).version(document.version).written(&written))
 }

@@ -1,27 +1,27 @@
 //! Corrections of agents' balances, and their approval.
 
-use agora_actors::Consistency;
+use agora_actors::{Consistency, Written};
 use agora_api_base::{
     access::{auth::Access, identity},
-    documents::{self, DocumentView, json_text, path_id, show_written},
-    endpoint::{Call, Endpoint, written_document},
+    documents::{self, DocumentView},
+    endpoint::{Call, Endpoint, JsonBody, NoBody, OptionalBody, written_document},
     request::{
-        body::{Nothing, parse, parse_or_empty},
         check::Check,
+        headers::{self, Reading},
         parameters,
     },
     response::{
         money::GivenMoney,
         page::PageView,
-        problem::{ApiResult, Success},
-        reply::Reply,
+        problem::ApiResult,
+        typed::{Json, OrPending, TypedReply},
     },
     shared::approvals::{approval_rules, own_approval},
 };
 use agora_domain::{
-    Command,
+    Document,
     agents::{Agent, BalanceAdjustment},
-    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
+    document::{DocumentId, DocumentRequest, ListKey},
     id::PrefixedId,
     money::AMOUNT_MINOR_MAX,
     payments::{CreditReview, CreditStatus},
@@ -32,42 +32,45 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::steps::{PayoutReason, read_reason};
+use super::steps::PayoutReason;
 use crate::inputs::NonBlankText;
 
 const PATH: &str = "/api/v2/balance-adjustments";
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
-    let step = |path, operation, read: fn(&[u8], String) -> ApiResult<CreditReview>| {
-        let endpoint = Endpoint::write(Method::POST, path, operation, move |call| review(call, read));
-        endpoint.needs(Permission::WithdrawalsApprove).returns::<BalanceAdjustmentView>()
-    };
     vec![
         Endpoint::write(Method::POST, "/api/v2/agents/{agent_id}/adjust", "adjustAgentBalance", adjust)
             .needs(Permission::AgentsWrite)
-            .about("Adds an amount to an agent's balance, or deducts it if it is negative.")
-            .body::<NewBalanceAdjustment>()
-            .returns::<BalanceAdjustmentView>()
-            .or_pending::<BalanceAdjustmentView>(),
+            .about("Adds an amount to an agent's balance, or deducts it if it is negative."),
         Endpoint::get(PATH, Access::Shop, "listBalanceAdjustments", list)
             .needs(Permission::AgentsRead)
             .about("Lists the corrections of agents' balances, newest first.")
             .reads(&["status_in", "limit", "cursor"])
-            .describes(parameter)
-            .returns::<PageView<BalanceAdjustmentView>>(),
-        documents::read::<BalanceAdjustment>(
+            .describes(parameter),
+        Endpoint::get(
             "/api/v2/balance-adjustments/{balance_adjustment_id}",
+            Access::Shop,
             "getBalanceAdjustment",
+            read,
         )
         .needs(Permission::AgentsRead)
-        .about("Returns a correction of an agent's balance.")
-        .returns::<BalanceAdjustmentView>(),
-        step("/api/v2/balance-adjustments/{balance_adjustment_id}/approve", "approveBalanceAdjustment", approval)
-            .about("Approves a credit that another person has requested, and adds it to the agent's balance.")
-            .optional_body::<Nothing>(),
-        step("/api/v2/balance-adjustments/{balance_adjustment_id}/reject", "rejectBalanceAdjustment", rejection)
-            .about("Rejects a credit to an agent that waits for approval.")
-            .optional_body::<PayoutReason>(),
+        .about("Returns a correction of an agent's balance."),
+        Endpoint::write(
+            Method::POST,
+            "/api/v2/balance-adjustments/{balance_adjustment_id}/approve",
+            "approveBalanceAdjustment",
+            approve,
+        )
+        .needs(Permission::WithdrawalsApprove)
+        .about("Approves a credit that another person has requested, and adds it to the agent's balance."),
+        Endpoint::write(
+            Method::POST,
+            "/api/v2/balance-adjustments/{balance_adjustment_id}/reject",
+            "rejectBalanceAdjustment",
+            reject,
+        )
+        .needs(Permission::WithdrawalsApprove)
+        .about("Rejects a credit to an agent that waits for approval."),
     ]
 }
 
@@ -82,9 +85,11 @@ struct NewBalanceAdjustment {
     reason: NonBlankText,
 }
 
-async fn adjust(mut call: Call) -> ApiResult<Reply> {
-    let agent_id = path_id::<Agent>(&call)?;
-    let given: NewBalanceAdjustment = parse(&call.body().await?)?;
+async fn adjust(
+    call: Call,
+    agent_id: DocumentId<Agent>,
+    JsonBody(given): JsonBody<NewBalanceAdjustment>,
+) -> ApiResult<OrPending<Json<BalanceAdjustmentView>, BalanceAdjustmentView>> {
     let mut check = Check::default();
     let amount = check.read("/amount", given.amount);
     let reason = check.value("/reason", given.reason);
@@ -99,15 +104,11 @@ async fn adjust(mut call: Call) -> ApiResult<Reply> {
         reviewed_by: None,
         rejection: None,
     };
-    let operation = DocumentOperation::Create(json_text(&adjustment));
-    let request = DocumentRequest { kind: BalanceAdjustment::KIND.number, id: None, if_version: None, operation };
-    let written = call.write(Command::Document(request)).await?;
-    let document = written_document(&written)?;
-    if document.read::<BalanceAdjustment>()?.status == CreditStatus::Approved {
-        return show_written::<BalanceAdjustment>(&written, document, Success::Ok);
+    let written = call.write(DocumentRequest::create(&adjustment)).await?;
+    if written_document(&written)?.read::<BalanceAdjustment>()?.status == CreditStatus::Approved {
+        return show_written(&written).map(OrPending::Done);
     }
-    let location = format!("{PATH}/{}", DocumentId::<BalanceAdjustment>::from(document.id));
-    Ok(show_written::<BalanceAdjustment>(&written, document, Success::Accepted)?.at(location))
+    Ok(OrPending::Pending(show_written(&written)?.at(documents::location::<BalanceAdjustment>(&written, PATH)?)))
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -120,10 +121,31 @@ struct BalanceAdjustmentView {
     agent_name: Option<String>,
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
+fn show<const STATUS: u16>(
+    document: &Document,
+    log_index: u64,
+) -> ApiResult<TypedReply<BalanceAdjustmentView, STATUS>> {
+    let body = BalanceAdjustmentView { adjustment: DocumentView::new(document, log_index)?, agent_name: None };
+    Ok(TypedReply::new(&body).version(document.version))
+}
+
+fn show_written<const STATUS: u16>(written: &Written) -> ApiResult<TypedReply<BalanceAdjustmentView, STATUS>> {
+    Ok(show(written_document(written)?, written.index)?.written(written))
+}
+
+async fn read(call: Call, id: DocumentId<BalanceAdjustment>) -> ApiResult<Json<BalanceAdjustmentView>> {
+    let view = call.view(Reading::One).await?;
+    let document = documents::find(&view, id)?;
+    if headers::has_already(&call.headers, document.version) {
+        return Ok(Json::not_modified(document.version).read(&view));
+    }
+    Ok(show(&document, document.index)?.read(&view))
+}
+
+async fn list(call: Call) -> ApiResult<Json<PageView<BalanceAdjustmentView>>> {
     let statuses = call.query()?.read_choices("status_in", &CreditStatus::ALL, CreditStatus::as_str)?;
     let keys = if statuses.is_empty() { vec![ListKey::ALL] } else { statuses.iter().map(|one| one.list()).collect() };
-    documents::merged_page::<BalanceAdjustment, _>(&call, &keys, true, |view, document| {
+    documents::merged_page_of::<BalanceAdjustment, _>(&call, &keys, true, |view, document| {
         let adjustment: BalanceAdjustment = document.read()?;
         let agent_name = view.content::<Agent>(adjustment.agent_id.uid())?.map(|agent| agent.name).unwrap_or_default();
         let adjustment = DocumentView::with(adjustment, document, document.index);
@@ -132,27 +154,26 @@ async fn list(call: Call) -> ApiResult<Reply> {
     .await
 }
 
-fn approval(body: &[u8], by: String) -> ApiResult<CreditReview> {
-    parse_or_empty::<Nothing>(body).map(|_| CreditReview::Approve { by })
-}
-
-fn rejection(body: &[u8], by: String) -> ApiResult<CreditReview> {
-    read_reason(body).map(|reason| CreditReview::Reject { by, reason })
-}
-
-async fn review(mut call: Call, read: fn(&[u8], String) -> ApiResult<CreditReview>) -> ApiResult<Reply> {
-    let id = path_id::<BalanceAdjustment>(&call)?;
-    let review = read(&call.body().await?, call.requester().actor.to_string())?;
-    if let CreditReview::Approve { by } = &review {
-        let view = identity::read(&call.api, Consistency::Linearizable, None).await?;
-        let is_own =
-            |waiting: BalanceAdjustment| waiting.status == CreditStatus::Requested && waiting.requested_by == *by;
-        if view.content::<BalanceAdjustment>(id.uid())?.is_some_and(is_own)
-            && !approval_rules(&call, &view)?.may_approve_own()
-        {
-            return Err(own_approval("credit"));
-        }
+async fn approve(call: Call, id: DocumentId<BalanceAdjustment>, _: NoBody) -> ApiResult<Json<BalanceAdjustmentView>> {
+    let by = call.requester().actor.to_string();
+    let view = identity::read(&call.api, Consistency::Linearizable, None).await?;
+    let is_own = |waiting: BalanceAdjustment| waiting.status == CreditStatus::Requested && waiting.requested_by == by;
+    if view.content::<BalanceAdjustment>(id.uid())?.is_some_and(is_own)
+        && !approval_rules(&call, &view)?.may_approve_own()
+    {
+        return Err(own_approval("credit"));
     }
-    let written = documents::change(&call, id, None, DocumentOperation::Perform(json_text(&review))).await?;
-    show_written::<BalanceAdjustment>(&written, written_document(&written)?, Success::Ok)
+    drop(view);
+
+    let review = CreditReview::Approve { by };
+    show_written(&call.write(DocumentRequest::perform::<BalanceAdjustment>(id.uid(), &review)).await?)
+}
+
+async fn reject(
+    call: Call,
+    id: DocumentId<BalanceAdjustment>,
+    OptionalBody(given): OptionalBody<PayoutReason>,
+) -> ApiResult<Json<BalanceAdjustmentView>> {
+    let review = CreditReview::Reject { by: call.requester().actor.to_string(), reason: given.checked()? };
+    show_written(&call.write(DocumentRequest::perform::<BalanceAdjustment>(id.uid(), &review)).await?)
 }

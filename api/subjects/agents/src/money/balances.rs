@@ -9,11 +9,11 @@ use agora_api_base::{
     response::{
         money::MoneyView,
         page::PageView,
-        problem::{ApiResult, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Problem},
         schema::{about, currency, one_of},
         text::Text,
         time::ShopZone,
+        typed::Json,
     },
     shared::settings::settings_in,
 };
@@ -39,8 +39,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
         for_agents(Endpoint::get("/api/v2/agents/{agent_id}/balance", Access::Shop, "getAgentBalance", read))
             .about("Returns an agent's money in one currency, from pending commissions to what the agent owes.")
             .reads(&["currency"])
-            .describes(parameter)
-            .returns::<AgentBalanceView>(),
+            .describes(parameter),
         for_agents(Endpoint::get(
             "/api/v2/agents/{agent_id}/balance/entries",
             Access::Shop,
@@ -49,11 +48,9 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
         ))
         .about("Lists the changes of an agent's balances, newest first.")
         .reads(&["currency", "cause", "limit", "cursor"])
-        .describes(list_parameter)
-        .returns::<PageView<BalanceEntryView>>(),
+        .describes(list_parameter),
         for_agents(Endpoint::get("/api/v2/balance-entries/{balance_entry_id}", Access::Shop, "getBalanceEntry", entry))
-            .about("Returns one change of an agent's balance.")
-            .returns::<BalanceEntryView>(),
+            .about("Returns one change of an agent's balance."),
     ]
 }
 
@@ -137,7 +134,7 @@ struct AgentBalanceView {
     as_of_index: u64,
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
+async fn read(call: Call) -> ApiResult<Json<AgentBalanceView>> {
     let view = call.view(Reading::One).await?;
     let ChosenBalance { id, currency, .. } = ChosenBalance::read(&call, &view)?;
     let balance = view.agent_balance(id.uid(), currency)?;
@@ -163,7 +160,7 @@ async fn read(call: Call) -> ApiResult<Reply> {
         currencies,
         as_of_index: view.index(),
     };
-    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+    Ok(Json::new(&body).read(&view))
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -195,24 +192,23 @@ impl BalanceEntryView {
     }
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
-    let (id, currency) = (path_id::<Agent>(&call)?, given_currency(&call)?);
+async fn list(call: Call, id: DocumentId<Agent>) -> ApiResult<Json<PageView<BalanceEntryView>>> {
+    let currency = given_currency(&call)?;
     let cause = call.query()?.read_choice("cause", &BalanceCause::ALL, BalanceCause::as_str)?;
     visible_agent(&call, &call.view(Reading::Many).await?, id)?;
     let key =
         currency.map_or(BalanceEntry::of_agent(id.uid()), |currency| BalanceEntry::of_balance(id.uid(), currency));
-    documents::sorted_page::<BalanceEntry, _>(&call, key, true, |view, document| {
+    documents::sorted_page_of::<BalanceEntry, _>(&call, key, true, |view, document| {
         let entry: BalanceEntry = document.read()?;
         cause.is_none_or(|cause| cause == entry.cause).then(|| BalanceEntryView::new(view, entry, document)).transpose()
     })
     .await
 }
 
-async fn entry(call: Call) -> ApiResult<Reply> {
-    let id = path_id::<BalanceEntry>(&call)?;
+async fn entry(call: Call, id: DocumentId<BalanceEntry>) -> ApiResult<Json<BalanceEntryView>> {
     let view = call.view(Reading::One).await?;
     let document = documents::find(&view, id)?;
     let entry: BalanceEntry = document.read()?;
     owner_of(&call, &view, id, entry.agent_id)?;
-    Ok(Reply::json(Success::Ok, &BalanceEntryView::new(&view, entry, &document)?).read(view.index(), view.staleness()))
+    Ok(Json::new(&BalanceEntryView::new(&view, entry, &document)?).read(&view))
 }

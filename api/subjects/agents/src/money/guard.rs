@@ -3,18 +3,17 @@
 use agora_actors::ReadView;
 use agora_api_base::{
     access::auth::Access,
-    documents::{self, json_text},
-    endpoint::{Call, Endpoint, written_document},
+    endpoint::{Call, Endpoint, JsonBody, written_document},
     paused::PausedWork,
-    request::{body::parse, check::Check, headers::Reading},
+    request::{check::Check, headers::Reading},
     response::{
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
+        typed::Json,
     },
 };
 use agora_domain::{
     agents::PayoutGuard,
-    document::{DocumentBody, DocumentOperation},
+    document::{DocumentBody, DocumentRequest},
     people::{Actor, Permission},
 };
 use http::Method;
@@ -27,13 +26,10 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/withdrawals/guard", Access::Shop, "getPayoutGuard", read)
             .needs(Permission::AgentsRead)
-            .about("Returns whether payouts are stopped, because the shop was restored from a backup.")
-            .returns::<PayoutGuardView<'_>>(),
+            .about("Returns whether payouts are stopped, because the shop was restored from a backup."),
         Endpoint::write(Method::POST, "/api/v2/withdrawals/guard/resume", "resumePayouts", resume)
             .needs(Permission::WithdrawalsApprove)
-            .about("Confirms that the payouts since the backup were compared, and resumes payouts. Only for owners.")
-            .body::<PayoutResumption>()
-            .returns::<PayoutGuardView<'_>>(),
+            .about("Confirms that the payouts since the backup were compared, and resumes payouts. Only for owners."),
     ]
 }
 
@@ -63,14 +59,14 @@ struct PayoutGuardView<'a> {
     log_index: u64,
 }
 
-fn show(guard: &PayoutGuard, lineage: u128, log_index: u64) -> Reply {
-    Reply::json(Success::Ok, &PayoutGuardView { guard, is_held: guard.holds(lineage), log_index })
+fn show(guard: &PayoutGuard, lineage: u128, log_index: u64) -> Json<PayoutGuardView<'static>> {
+    Json::new(&PayoutGuardView { guard, is_held: guard.holds(lineage), log_index })
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
+async fn read(call: Call) -> ApiResult<Json<PayoutGuardView<'static>>> {
     let view = call.view(Reading::One).await?;
     let guard: PayoutGuard = view.content(PayoutGuard::KIND.only_id())?.unwrap_or_default();
-    Ok(show(&guard, lineage(&call)?, view.index()).read(view.index(), view.staleness()))
+    Ok(show(&guard, lineage(&call)?, view.index()).read(&view))
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -79,8 +75,7 @@ struct PayoutResumption {
     note: NonBlankText,
 }
 
-async fn resume(mut call: Call) -> ApiResult<Reply> {
-    let given = parse::<PayoutResumption>(&call.body().await?)?;
+async fn resume(call: Call, JsonBody(given): JsonBody<PayoutResumption>) -> ApiResult<Json<PayoutGuardView<'static>>> {
     let mut check = Check::default();
     let note = check.read("/note", given.note);
     let (note, requester, lineage) = (check.done(note)?, call.requester(), lineage(&call)?);
@@ -90,8 +85,7 @@ async fn resume(mut call: Call) -> ApiResult<Reply> {
     }
     let resumed_by = Some(requester.actor.to_string());
     let guard = PayoutGuard { resumed_by, note: Some(note), ..PayoutGuard::allowing(lineage) };
-    let operation = DocumentOperation::Patch(json_text(&guard));
-    let written = documents::change::<PayoutGuard>(&call, PayoutGuard::KIND.only_id().into(), None, operation).await?;
+    let written = call.write(DocumentRequest::patch::<PayoutGuard>(PayoutGuard::KIND.only_id(), &guard)).await?;
     let guard: PayoutGuard = written_document(&written)?.read()?;
-    Ok(show(&guard, lineage, written.index).written(written.index, written.replayed))
+    Ok(show(&guard, lineage, written.index).written(&written))
 }

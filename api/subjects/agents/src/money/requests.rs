@@ -7,25 +7,24 @@ use agora_api_base::{
         identity,
         permissions::OpenTo,
     },
-    documents::json_text,
-    endpoint::{Call, Endpoint, node_rules::mock_refusal, written_document},
+    documents::{self, json_text},
+    endpoint::{Call, Endpoint, JsonBody, node_rules::mock_refusal},
     request::{
-        body::parse,
         check::Check,
         headers::Reading,
         inputs::{GivenId, Label},
     },
     response::{
         money::{GivenMoney, MoneyView},
-        problem::{ApiResult, Code, Details, FieldError, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Details, FieldError, Problem},
         text::Text,
+        typed::{Created, Json},
     },
     vault::KeyVault,
 };
 use agora_connectors::ProviderKeys;
 use agora_domain::{
-    AccountId, Command, Currency, Money,
+    AccountId, Currency, ErrorText, Money,
     agents::{Agent, NewWithdrawal, PayeeAccount, Withdrawal, WithdrawalChannel, WithdrawalRules},
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
     id::PrefixedId,
@@ -63,14 +62,11 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
         ))
         .about("Returns the channels, the limits and the fee of withdrawals, and what an agent can withdraw now.")
         .reads(&["currency"])
-        .describes(balances::parameter)
-        .returns::<WithdrawalTerms>(),
+        .describes(balances::parameter),
         Endpoint::write(Method::POST, PATH, "createWithdrawal", create)
             .needs(Permission::AgentsWrite)
             .open_to(OpenTo::Customers)
-            .about("Requests a withdrawal, and moves its amount from `available` to `withdrawing`.")
-            .body::<WithdrawalBody>()
-            .creates::<WithdrawalView>(),
+            .about("Requests a withdrawal, and moves its amount from `available` to `withdrawing`."),
     ]
 }
 
@@ -117,7 +113,7 @@ struct WechatPayoutTerms {
     account_name_required_from: MoneyView,
 }
 
-async fn terms(call: Call) -> ApiResult<Reply> {
+async fn terms(call: Call) -> ApiResult<Json<WithdrawalTerms>> {
     let view = call.view(Reading::One).await?;
     let ChosenBalance { id, currency, .. } = ChosenBalance::read(&call, &view)?;
     let (shop, balance) = (call.api.shop.rules()?, view.agent_balance(id.uid(), currency)?);
@@ -151,7 +147,7 @@ async fn terms(call: Call) -> ApiResult<Reply> {
         withdrawable: money(if is_enough { most_minor } else { 0 }),
         wechat,
     };
-    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+    Ok(Json::new(&body).read(&view))
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -223,7 +219,7 @@ impl WithdrawalBody {
         let channel = WithdrawalChannel::ALL.into_iter().find(|one| self.channel.eq_ignore_ascii_case(one.as_str()));
         if channel.is_none() {
             let names = WithdrawalChannel::ALL.map(WithdrawalChannel::as_str).join(", ");
-            check.wrong("/channel", "INVALID", format_args!("must be one of {names}"));
+            check.wrong("/channel", "INVALID", ErrorText::new("must be one of {values}").with("values", names));
         }
         let is_copied = self.same_account_as.is_some();
         let same_account_as = check.value("/same_account_as", self.same_account_as);
@@ -243,8 +239,7 @@ impl WithdrawalBody {
             check.wrong(number_at, "REQUIRED", "is required for this channel");
         }
         if details.number.is_some() && channel == Some(WithdrawalChannel::Wechat) {
-            let message =
-                format_args!("must not be sent for wechat, which pays the agent's openid: send only account.name");
+            let message = "must not be sent for wechat, which pays the agent's openid: send only account.name";
             check.wrong(number_at, "INVALID", message);
         }
         let account = PayeeAccount {
@@ -332,15 +327,15 @@ fn check_wechat_transfer(rules: &WithdrawalRules, wanted: &WantedWithdrawal) -> 
     }
     let mut check = Check::default();
     if amount.minor >= named.minor && wanted.account.name.is_none() {
-        let message = format_args!("is required for wechat from {named}: send the payee's real name");
+        let message =
+            ErrorText::new("is required for wechat from {named}: send the payee's real name").with("named", named);
         check.wrong("/account/name", "REQUIRED", message);
     }
     Ok(check.done(Some(()))?)
 }
 
-async fn create(mut call: Call) -> ApiResult<Reply> {
-    let body = call.body().await?;
-    let mut wanted = parse::<WithdrawalBody>(&body)?.check()?;
+async fn create(call: Call, JsonBody(given): JsonBody<WithdrawalBody>) -> ApiResult<Created<WithdrawalView>> {
+    let mut wanted = given.check()?;
     let view = identity::read(&call.api, Consistency::Linearizable, None).await?;
     let (agent_id, agent) = match (wanted.agent_id, call.principal()) {
         (Some(id), _) => (id, visible_agent(&call, &view, id)?),
@@ -382,10 +377,8 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
         day: today(&call, &view)?,
     };
     drop(view);
+    // The flow makes the content from this.
     let operation = DocumentOperation::Create(json_text(&new));
-    let request = DocumentRequest { kind: Withdrawal::KIND.number, id: None, if_version: None, operation };
-    let written = call.write_under(key, Command::Document(request)).await?;
-    let document = written_document(&written)?;
-    let location = format!("{PATH}/{}", DocumentId::<Withdrawal>::from(document.id));
-    Ok(show_written(&written, Success::Created)?.at(location))
+    let written = call.write_under(key, DocumentRequest::of_kind(Withdrawal::KIND.number, None, operation)).await?;
+    Ok(show_written(&written)?.at(documents::location::<Withdrawal>(&written, PATH)?))
 }

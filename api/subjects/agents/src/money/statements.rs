@@ -13,11 +13,12 @@ use agora_api_base::{
         download::{download, table_format},
         money::MoneyView,
         page::PageView,
-        problem::{ApiResult, Problem, Success},
+        problem::{ApiResult, Problem},
         reply::Reply,
         schema::{about, one_of},
         text::Text,
         time::ShopZone,
+        typed::Json,
     },
     shared::settings::settings_in,
 };
@@ -59,8 +60,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
         for_agents(Endpoint::get("/api/v2/agents/{agent_id}/statement", Access::Shop, "getAgentStatement", read))
             .about("Returns the sums and the entries of an agent's balance in one month, as JSON or as a file.")
             .reads(&["month", "currency", "format", "bom", "limit", "cursor"])
-            .describes(parameter)
-            .returns::<AgentStatement>(),
+            .describes(parameter),
     ]
 }
 
@@ -150,7 +150,7 @@ struct AgentStatement {
     page: PageView<BalanceEntryView>,
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
+async fn read(call: Call) -> ApiResult<Json<AgentStatement>> {
     let query = call.query()?;
     let is_json = query.read_choice("format", &FORMATS, |name| name)?.is_none_or(|format| format == "json");
     let [month, currency] = ["month", "currency"].map(|name| query.given(name).unwrap_or_default());
@@ -163,7 +163,7 @@ async fn read(call: Call) -> ApiResult<Reply> {
     let month = month.ok_or_else(|| Problem::storage("the clock of this node shows no valid month"))?;
     let statement = MonthlyStatement::read(&view, ChosenBalance::read(&call, &view)?, month)?;
     if !is_json {
-        return send_file(&call, view, statement, (zone, zone_name)).await;
+        return send_file(&call, view, statement, (zone, zone_name)).await.map(Json::unchecked);
     }
     let (mut data, mut last, mut has_more) = (Vec::new(), None, false);
     for entry in statement.entries(&view, cursor.map(|cursor| Uid(cursor.after))) {
@@ -194,7 +194,7 @@ async fn read(call: Call) -> ApiResult<Reply> {
         closing: money(balances_minor[1]),
         page: PageView { data, has_more, next_cursor, as_of_index: view.index() },
     };
-    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+    Ok(Json::new(&body).read(&view))
 }
 
 /// Sends the entries between a row for the opening and one for the closing balance.

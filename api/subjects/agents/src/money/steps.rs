@@ -3,22 +3,18 @@
 use agora_actors::Consistency;
 use agora_api_base::{
     access::{identity, permissions::OpenTo},
-    documents::{self, path_id},
-    endpoint::{Call, Endpoint},
-    request::{
-        body::{Nothing, parse, parse_or_empty},
-        check::Check,
-        inputs::FreeText,
-    },
+    documents,
+    endpoint::{Call, Endpoint, JsonBody, NoBody, OptionalBody},
+    request::{check::Check, inputs::FreeText},
     response::{
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
+        typed::Json,
     },
     shared::approvals::approval_rules,
 };
 use agora_domain::{
-    Command,
     agents::{Withdrawal, WithdrawalStep},
+    document::DocumentId,
     id::PrefixedId,
     people::Permission,
 };
@@ -32,50 +28,42 @@ use super::{
 };
 use crate::inputs::NonBlankText;
 
-type ReadStep = fn(&[u8]) -> ApiResult<WithdrawalStep>;
-
 pub(super) fn endpoints() -> Vec<Endpoint> {
-    let step = |path, operation, read: ReadStep| {
-        let endpoint = Endpoint::write(Method::POST, path, operation, move |call| take_step(call, read));
-        endpoint.needs(Permission::WithdrawalsApprove).optional_body::<Nothing>().returns::<WithdrawalView>()
+    let step = |path, operation, step: WithdrawalStep| {
+        let handler = move |call: Call, id: DocumentId<Withdrawal>, _: NoBody| take_step(call, id, step.clone());
+        Endpoint::write(Method::POST, path, operation, handler).needs(Permission::WithdrawalsApprove)
     };
     vec![
-        step("/api/v2/withdrawals/{withdrawal_id}/cancel", "cancelWithdrawal", |body| {
-            parse_or_empty::<Nothing>(body).map(|_| WithdrawalStep::Cancel)
-        })
-        .needs(Permission::AgentsWrite)
-        .open_to(OpenTo::Customers)
-        .about("Cancels a withdrawal that is not approved yet, and returns its amount to the balance."),
-        step("/api/v2/withdrawals/{withdrawal_id}/confirm-account", "confirmWithdrawalAccount", |body| {
-            parse_or_empty::<Nothing>(body).map(|_| WithdrawalStep::ConfirmAccount)
-        })
+        step("/api/v2/withdrawals/{withdrawal_id}/cancel", "cancelWithdrawal", WithdrawalStep::Cancel)
+            .needs(Permission::AgentsWrite)
+            .open_to(OpenTo::Customers)
+            .about("Cancels a withdrawal that is not approved yet, and returns its amount to the balance."),
+        step(
+            "/api/v2/withdrawals/{withdrawal_id}/confirm-account",
+            "confirmWithdrawalAccount",
+            WithdrawalStep::ConfirmAccount,
+        )
         .open_to(OpenTo::Customers)
         .about("Confirms that an account which somebody else has entered is the agent's. For the agent and owners."),
-        step("/api/v2/withdrawals/{withdrawal_id}/approve", "approveWithdrawal", |body| {
-            parse_or_empty::<Nothing>(body).map(|_| WithdrawalStep::Approve)
-        })
-        .about("Approves a withdrawal that another person has requested. The last approval starts the payout."),
-        step("/api/v2/withdrawals/{withdrawal_id}/reject", "rejectWithdrawal", |body| {
-            read_reason(body).map(|reason| WithdrawalStep::Reject { reason })
-        })
-        .about("Rejects a withdrawal whose money has not been sent, and returns its amount to the balance.")
-        .optional_body::<PayoutReason>(),
-        Endpoint::write(Method::POST, "/api/v2/withdrawals/{withdrawal_id}/mark-paid", "markWithdrawalPaid", |call| {
-            take_step(call, read_receipt)
-        })
+        step("/api/v2/withdrawals/{withdrawal_id}/approve", "approveWithdrawal", WithdrawalStep::Approve)
+            .about("Approves a withdrawal that another person has requested. The last approval starts the payout."),
+        Endpoint::write(Method::POST, "/api/v2/withdrawals/{withdrawal_id}/reject", "rejectWithdrawal", reject)
+            .needs(Permission::WithdrawalsApprove)
+            .about("Rejects a withdrawal whose money has not been sent, and returns its amount to the balance."),
+        Endpoint::write(Method::POST, "/api/v2/withdrawals/{withdrawal_id}/mark-paid", "markWithdrawalPaid", mark_paid)
+            .needs(Permission::WithdrawalsApprove)
+            .about("Records that the payee has received the `payout` of an approved withdrawal."),
+        Endpoint::write(
+            Method::POST,
+            "/api/v2/withdrawals/{withdrawal_id}/mark-failed",
+            "markWithdrawalFailed",
+            mark_failed,
+        )
         .needs(Permission::WithdrawalsApprove)
-        .about("Records that the payee has received the `payout` of an approved withdrawal.")
-        .body::<PayoutReceipt>()
-        .returns::<WithdrawalView>(),
-        step("/api/v2/withdrawals/{withdrawal_id}/mark-failed", "markWithdrawalFailed", |body| {
-            read_reason(body).map(|reason| WithdrawalStep::MarkFailed { reason })
-        })
-        .about("Records that no money was paid for an approved withdrawal, and returns its amount to the balance.")
-        .optional_body::<PayoutReason>(),
-        step("/api/v2/withdrawals/{withdrawal_id}/retry", "retryWithdrawal", |body| {
-            parse_or_empty::<Nothing>(body).map(|_| WithdrawalStep::Retry)
-        })
-        .about("Takes the amount of a failed withdrawal again and pays it, or repeats the call to the provider now."),
+        .about("Records that no money was paid for an approved withdrawal, and returns its amount to the balance."),
+        step("/api/v2/withdrawals/{withdrawal_id}/retry", "retryWithdrawal", WithdrawalStep::Retry).about(
+            "Takes the amount of a failed withdrawal again and pays it, or repeats the call to the provider now.",
+        ),
     ]
 }
 
@@ -86,10 +74,12 @@ pub(super) struct PayoutReason {
     reason: Option<FreeText>,
 }
 
-pub(super) fn read_reason(body: &[u8]) -> ApiResult<String> {
-    let mut check = Check::default();
-    let reason = check.read("/reason", parse_or_empty::<PayoutReason>(body)?.reason.unwrap_or_default());
-    Ok(check.done(reason)?)
+impl PayoutReason {
+    pub(super) fn checked(self) -> ApiResult<String> {
+        let mut check = Check::default();
+        let reason = check.read("/reason", self.reason.unwrap_or_default());
+        Ok(check.done(reason)?)
+    }
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -98,15 +88,33 @@ struct PayoutReceipt {
     reference: NonBlankText,
 }
 
-fn read_receipt(body: &[u8]) -> ApiResult<WithdrawalStep> {
-    let mut check = Check::default();
-    let reference = check.read("/reference", parse::<PayoutReceipt>(body)?.reference);
-    Ok(check.done(reference.map(|reference| WithdrawalStep::MarkPaid { reference }))?)
+async fn reject(
+    call: Call,
+    id: DocumentId<Withdrawal>,
+    OptionalBody(given): OptionalBody<PayoutReason>,
+) -> ApiResult<Json<WithdrawalView>> {
+    take_step(call, id, WithdrawalStep::Reject { reason: given.checked()? }).await
 }
 
-async fn take_step(mut call: Call, read: ReadStep) -> ApiResult<Reply> {
-    let id = path_id::<Withdrawal>(&call)?;
-    let step = read(&call.body().await?)?;
+async fn mark_failed(
+    call: Call,
+    id: DocumentId<Withdrawal>,
+    OptionalBody(given): OptionalBody<PayoutReason>,
+) -> ApiResult<Json<WithdrawalView>> {
+    take_step(call, id, WithdrawalStep::MarkFailed { reason: given.checked()? }).await
+}
+
+async fn mark_paid(
+    call: Call,
+    id: DocumentId<Withdrawal>,
+    JsonBody(given): JsonBody<PayoutReceipt>,
+) -> ApiResult<Json<WithdrawalView>> {
+    let mut check = Check::default();
+    let reference = check.read("/reference", given.reference);
+    take_step(call, id, WithdrawalStep::MarkPaid { reference: check.done(reference)? }).await
+}
+
+async fn take_step(call: Call, id: DocumentId<Withdrawal>, step: WithdrawalStep) -> ApiResult<Json<WithdrawalView>> {
     if call.caller.is_buyer() || step == WithdrawalStep::Approve {
         let view = identity::read(&call.api, Consistency::Linearizable, None).await?;
         let withdrawal: Withdrawal = documents::find(&view, id)?.read()?;
@@ -119,6 +127,5 @@ async fn take_step(mut call: Call, read: ReadStep) -> ApiResult<Reply> {
             }
         }
     }
-    let written = call.write(Command::Document(Withdrawal::request(id.uid(), &step))).await?;
-    show_written(&written, Success::Ok)
+    show_written(&call.write(Withdrawal::request(id.uid(), &step)).await?)
 }

@@ -6,15 +6,15 @@ use std::collections::BTreeMap;
 use agora_actors::{ReadView, Written};
 use agora_api_base::{
     access::auth::{Access, Principal},
-    documents::{self, DocumentView, path_id},
+    documents::{self, DocumentView},
     endpoint::{Call, Endpoint, written_document},
     request::{headers::Reading, parameters},
     response::{
         money::MoneyView,
         page::PageView,
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
         schema::{about, id, one_of},
+        typed::{Json, TypedReply},
     },
     vault::KeyVault,
 };
@@ -47,11 +47,9 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
             .about("Lists withdrawals, newest first. Agents see their own.")
             .reads(&["status", "status_in", "agent_id", "channel", "stuck", "sort", "limit", "cursor"])
             .describes(parameter)
-            .may_fail_with(&[Code::NotFound])
-            .returns::<PageView<WithdrawalView>>(),
+            .may_fail_with(&[Code::NotFound]),
         for_agents(Endpoint::get("/api/v2/withdrawals/{withdrawal_id}", Access::Shop, "getWithdrawal", read))
-            .about("Returns a withdrawal.")
-            .returns::<WithdrawalView>(),
+            .about("Returns a withdrawal."),
     ]
 }
 
@@ -95,11 +93,11 @@ struct PayeeView {
     action: BTreeMap<String, String>,
 }
 
-pub(super) fn show_written(written: &Written, success: Success) -> ApiResult<Reply> {
+pub(super) fn show_written<const STATUS: u16>(written: &Written) -> ApiResult<TypedReply<WithdrawalView, STATUS>> {
     let document = written_document(written)?;
     let withdrawal = DocumentView::new(document, written.index)?;
     let body = WithdrawalView { withdrawal, payee: None, origins: OriginsView::default() };
-    Ok(Reply::json(success, &body).version(document.version).written(written.index, written.replayed))
+    Ok(TypedReply::new(&body).version(document.version).written(written))
 }
 
 fn show(call: &Call, view: &ReadView, mut withdrawal: Withdrawal, document: &Document) -> ApiResult<WithdrawalView> {
@@ -135,8 +133,7 @@ fn show(call: &Call, view: &ReadView, mut withdrawal: Withdrawal, document: &Doc
     })
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
-    let id = path_id::<Withdrawal>(&call)?;
+async fn read(call: Call, id: DocumentId<Withdrawal>) -> ApiResult<Json<WithdrawalView>> {
     let view = call.view(Reading::One).await?;
     let document = documents::find(&view, id)?;
     let withdrawal: Withdrawal = document.read()?;
@@ -150,10 +147,10 @@ async fn read(call: Call) -> ApiResult<Reply> {
         let search = move || OriginsView::of(&view, caller, &withdrawal);
         body.origins = call.api.shop.run_blocking(search).await.map_err(Problem::storage)??;
     }
-    Ok(Reply::json(Success::Ok, &body).read(index, staleness))
+    Ok(Json::new(&body).read_at(index, staleness))
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
+async fn list(call: Call) -> ApiResult<Json<PageView<WithdrawalView>>> {
     let query = call.query()?;
     let name = query.name_among("status_in", "status")?;
     let statuses = query.read_choices(name, &WithdrawalStatus::ALL, WithdrawalStatus::as_str)?;
@@ -174,7 +171,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
         None if statuses.is_empty() => vec![ListKey::ALL],
         None => statuses.iter().map(|status| status.list()).collect(),
     };
-    documents::merged_page::<Withdrawal, _>(&call, &keys, newest_first, |view, document| {
+    documents::merged_page_of::<Withdrawal, _>(&call, &keys, newest_first, |view, document| {
         let withdrawal: Withdrawal = document.read()?;
         let is_selected = (statuses.is_empty() || statuses.contains(&withdrawal.status))
             && channel.is_none_or(|channel| channel == withdrawal.channel)

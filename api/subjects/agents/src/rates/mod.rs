@@ -2,22 +2,16 @@
 
 use agora_api_base::{
     access::{auth::Access, permissions::OpenTo},
-    documents::json_text,
-    endpoint::{Call, Endpoint, written_document},
+    endpoint::{Call, Endpoint, SentBody, written_document},
     forms::{
-        Form, NewBody, RuleWrite,
+        Form, NewBody,
         replace::{self, ReplacedView},
         without_faults,
     },
-    request::headers::Reading,
-    response::{problem::ApiResult, reply::Reply},
+    request::headers::{Expected, Reading},
+    response::{problem::ApiResult, typed::Json},
 };
-use agora_domain::{
-    Command,
-    agents::CommissionSettings,
-    document::{DocumentBody, DocumentOperation},
-    people::Permission,
-};
+use agora_domain::{agents::CommissionSettings, document::DocumentBody, people::Permission};
 use http::Method;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -34,14 +28,10 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::SettingsRead)
             .or_needs(&[Permission::AgentsRead])
             .open_to(OpenTo::Customers)
-            .about("Returns the rates of commissions.")
-            .returns::<ReplacedView<CommissionSettings, CommissionPercentages>>(),
+            .about("Returns the rates of commissions."),
         Endpoint::write(Method::PUT, PATH, "replaceCommissionSettings", put)
             .needs(Permission::SettingsWrite)
-            .about("Replaces the rates for new orders, if `If-Match` names their version.")
-            .versioned()
-            .body::<NewBody<CommissionSettings>>()
-            .returns::<ReplacedView<CommissionSettings, CommissionPercentages>>(),
+            .about("Replaces the rates for new orders, if `If-Match` names their version."),
     ]
 }
 
@@ -64,22 +54,22 @@ fn percentages(settings: &CommissionSettings) -> CommissionPercentages {
     CommissionPercentages { direct_rate: percent(0), indirect_rate: percent(1) }
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
+async fn read(call: Call) -> ApiResult<Json<ReplacedView<CommissionSettings, CommissionPercentages>>> {
     let (rows, id) = (call.view(Reading::One).await?, CommissionSettings::KIND.only_id());
     let settings = rows.content::<CommissionSettings>(id)?.unwrap_or_default();
-    replace::show_stored::<CommissionSettings>(&rows, id, percentages(&settings))
+    replace::stored(&rows, id, percentages(&settings))
 }
 
-async fn put(mut call: Call) -> ApiResult<Reply> {
-    let mut write = replace::receive(&mut call, CommissionSettings::KIND.only_id()).await?;
+async fn put(
+    call: Call,
+    expected: Expected,
+    sent: SentBody<NewBody<CommissionSettings>>,
+) -> ApiResult<Json<ReplacedView<CommissionSettings, CommissionPercentages>>> {
+    let mut write = replace::begin(&call, CommissionSettings::KIND.only_id(), expected, &sent).await?;
     if let Value::Object(given) = &mut write.given {
         given.retain(|name, _| !PERCENTAGES.contains(&name.as_str()));
     }
-    let command = |write: &RuleWrite| {
-        let operation = DocumentOperation::Put(json_text(&write.content(&FORM)?));
-        write.request::<CommissionSettings>(operation).map(Command::Document)
-    };
-    let written = write.submit(&call, command).await?;
+    let written = write.submit(&call, |write| write.replace_with(&write.content(&FORM)?)).await?;
     let settings = written_document(&written)?.read::<CommissionSettings>()?;
-    replace::show_written::<CommissionSettings>(&written, percentages(&settings))
+    replace::written(&written, percentages(&settings))
 }

@@ -3,19 +3,18 @@
 use agora_actors::ReadView;
 use agora_api_base::{
     access::{auth::Access, permissions::OpenTo},
-    documents::{self, DocumentView, path_id, sorted_page},
-    endpoint::{Call, Endpoint, written_document},
+    documents::{self, DocumentView, path_id, sorted_page_of},
+    endpoint::{Call, Endpoint, JsonBody, NoBody, OptionalBody, written_document},
     request::{
-        body::{Nothing, parse, parse_or_empty},
         check::Check,
         headers::Reading,
         inputs::{FreeText, Label},
     },
     response::{
         page::PageView,
-        problem::{ApiResult, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Problem},
         schema::{about, one_of},
+        typed::{Created, Json, TypedReply},
     },
     shared::{items::GivenItems, postal_address::AddressBody},
 };
@@ -46,33 +45,25 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
         Endpoint::write(Method::POST, PATH, "createAgentDelivery", create)
             .needs(Permission::AgentsWrite)
             .open_to(OpenTo::Customers)
-            .about("Records an agent's own sale, and reserves its units in the agent's stock.")
-            .body::<AgentDeliveryBody>()
-            .creates::<AgentDeliveryView>(),
+            .about("Records an agent's own sale, and reserves its units in the agent's stock."),
         Endpoint::get(PATH, Access::Shop, "listAgentDeliveries", list)
             .needs(Permission::AgentsRead)
             .open_to(OpenTo::Customers)
             .about("Lists an agent's deliveries, newest first.")
             .reads(&["status", "limit", "cursor"])
-            .describes(|name| (name == "status").then(|| about(statuses(), "Selects by status.")))
-            .returns::<PageView<AgentDeliveryView>>(),
+            .describes(|name| (name == "status").then(|| about(statuses(), "Selects by status."))),
         Endpoint::get(ONE, Access::Shop, "getAgentDelivery", read)
             .needs(Permission::AgentsRead)
             .open_to(OpenTo::Customers)
-            .about("Returns a delivery of an agent.")
-            .returns::<AgentDeliveryView>(),
+            .about("Returns a delivery of an agent."),
         Endpoint::write(Method::POST, SHIP, "shipAgentDelivery", ship)
             .needs(Permission::AgentsWrite)
             .open_to(OpenTo::Customers)
-            .about("Deducts the reserved units of a delivery from the agent's stock.")
-            .optional_body::<AgentShipmentBody>()
-            .returns::<AgentDeliveryView>(),
+            .about("Deducts the reserved units of a delivery from the agent's stock."),
         Endpoint::write(Method::POST, CANCEL, "cancelAgentDelivery", cancel)
             .needs(Permission::AgentsWrite)
             .open_to(OpenTo::Customers)
-            .about("Cancels a delivery that has not been shipped, and releases its units.")
-            .optional_body::<Nothing>()
-            .returns::<AgentDeliveryView>(),
+            .about("Cancels a delivery that has not been shipped, and releases its units."),
     ]
 }
 
@@ -126,9 +117,7 @@ struct AgentShipmentBody {
     tracking_no: Option<Label<CODE_CHARS_MAX>>,
 }
 
-async fn create(mut call: Call) -> ApiResult<Reply> {
-    let body = call.body().await?;
-    let given: AgentDeliveryBody = parse(&body)?;
+async fn create(call: Call, JsonBody(given): JsonBody<AgentDeliveryBody>) -> ApiResult<Created<AgentDeliveryView>> {
     let mut check = Check::default();
     let items = check.read("/items", given.items);
     let recipient = check.value("/recipient", given.recipient);
@@ -138,57 +127,57 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
     let items = check.done(items)?;
     let (agent, _) = agent_to_change(&call).await?;
     let new = NewAgentDelivery { agent: agent.uid(), items, recipient, carrier, tracking_no, note };
-    let (id, reply) = write(&call, AgentStockRequest::Deliver(Box::new(new)), Success::Created).await?;
+    let (id, reply) = write(&call, AgentStockRequest::Deliver(Box::new(new))).await?;
     Ok(reply.at(format!("/api/v2/agents/{agent}/deliveries/{id}")))
 }
 
-async fn ship(mut call: Call) -> ApiResult<Reply> {
-    let given: AgentShipmentBody = parse_or_empty(&call.body().await?)?;
+async fn ship(call: Call, OptionalBody(given): OptionalBody<AgentShipmentBody>) -> ApiResult<Json<AgentDeliveryView>> {
     let mut check = Check::default();
     let carrier = check.value("/carrier", given.carrier);
     let tracking_no = check.value("/tracking_no", given.tracking_no);
     finish(&call, check.done(Some(AgentDeliveryStep::Ship { carrier, tracking_no }))?).await
 }
 
-async fn cancel(mut call: Call) -> ApiResult<Reply> {
-    parse_or_empty::<Nothing>(&call.body().await?)?;
+async fn cancel(call: Call, _: NoBody) -> ApiResult<Json<AgentDeliveryView>> {
     finish(&call, AgentDeliveryStep::Cancel).await
 }
 
-async fn finish(call: &Call, step: AgentDeliveryStep) -> ApiResult<Reply> {
+async fn finish(call: &Call, step: AgentDeliveryStep) -> ApiResult<Json<AgentDeliveryView>> {
     let agent = agent_to_change(call).await?.0.uid();
     let delivery = path_id::<AgentDelivery>(call)?.uid();
-    Ok(write(call, AgentStockRequest::Step { agent, delivery, step }, Success::Ok).await?.1)
+    Ok(write(call, AgentStockRequest::Step { agent, delivery, step }).await?.1)
 }
 
-async fn write(
+async fn write<const STATUS: u16>(
     call: &Call,
     request: AgentStockRequest,
-    success: Success,
-) -> ApiResult<(DocumentId<AgentDelivery>, Reply)> {
+) -> ApiResult<(DocumentId<AgentDelivery>, TypedReply<AgentDeliveryView, STATUS>)> {
     let written = call.write(Command::AgentStock(Box::new(request))).await?;
     let document = written_document(&written)?;
-    let reply = Reply::json(success, &AgentDeliveryView::new(call, None, document, written.index)?);
-    Ok((document.id.into(), reply.version(document.version).written(written.index, written.replayed)))
+    let reply = TypedReply::new(&AgentDeliveryView::new(call, None, document, written.index)?);
+    Ok((document.id.into(), reply.version(document.version).written(&written)))
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
+async fn list(call: Call) -> ApiResult<Json<PageView<AgentDeliveryView>>> {
     let status = call.query()?.read_choice("status", &AgentDeliveryStatus::ALL, AgentDeliveryStatus::as_str)?;
     let (agent, _) = agent_to_read(&call).await?;
-    sorted_page::<AgentDelivery, _>(&call, AgentDelivery::of_agent(agent, status), true, |view, document| {
+    sorted_page_of::<AgentDelivery, _>(&call, AgentDelivery::of_agent(agent, status), true, |view, document| {
         AgentDeliveryView::new(&call, Some(view), document, document.index).map(Some)
     })
     .await
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
-    let (agent, id) = (path_id::<Agent>(&call)?, path_id::<AgentDelivery>(&call)?);
+async fn read(
+    call: Call,
+    agent: DocumentId<Agent>,
+    id: DocumentId<AgentDelivery>,
+) -> ApiResult<Json<AgentDeliveryView>> {
     let view = call.view(Reading::One).await?;
     visible_agent(&call, &view, agent)?;
     let document = documents::find(&view, id)?;
     if document.read::<AgentDelivery>()?.agent_id != agent {
         return Err(Problem::not_found(AgentDelivery::KIND.name, id.to_string()));
     }
-    let reply = Reply::json(Success::Ok, &AgentDeliveryView::new(&call, Some(&view), &document, document.index)?);
-    Ok(reply.version(document.version).read(view.index(), view.staleness()))
+    let reply = Json::new(&AgentDeliveryView::new(&call, Some(&view), &document, document.index)?);
+    Ok(reply.version(document.version).read(&view))
 }

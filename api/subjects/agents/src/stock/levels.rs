@@ -3,10 +3,9 @@
 use agora_actors::ReadView;
 use agora_api_base::{
     access::{auth::Access, permissions::OpenTo},
-    documents::{self, DocumentView, sorted_page},
-    endpoint::{Call, Endpoint, written_document},
+    documents::{self, DocumentView, sorted_page_of},
+    endpoint::{Call, Endpoint, JsonBody, written_document},
     request::{
-        body::parse,
         check::Check,
         inputs::{FreeText, GivenId, Ranged},
         parameters,
@@ -14,9 +13,9 @@ use agora_api_base::{
     },
     response::{
         page::PageView,
-        problem::{ApiResult, Code, Success},
-        reply::Reply,
+        problem::{ApiResult, Code},
         schema::{about, one_of},
+        typed::Json,
     },
 };
 use agora_domain::{
@@ -42,22 +41,18 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
             .open_to(OpenTo::Customers)
             .about("Lists the units that an agent has of each SKU.")
             .reads(&["sku_id", "in_stock", "limit", "cursor"])
-            .describes(parameter)
-            .returns::<PageView<AgentStockView>>(),
+            .describes(parameter),
         Endpoint::get("/api/v2/agents/{agent_id}/stock/movements", Access::Shop, "listAgentMovements", movements)
             .needs(Permission::AgentsRead)
             .open_to(OpenTo::Customers)
             .about("Lists the movements of an agent's stock, newest first.")
             .reads(&["sku_id", "type", "limit", "cursor"])
-            .describes(parameter)
-            .returns::<PageView<AgentMovementView>>(),
+            .describes(parameter),
         Endpoint::write(Method::POST, "/api/v2/agents/{agent_id}/stock/set", "countAgentStock", set)
             .needs(Permission::AgentsWrite)
             .open_to(OpenTo::Customers)
             .about("Records how many units of a SKU an agent has counted.")
-            .body::<AgentCountBody>()
-            .may_fail_with(&[Code::VersionMismatch])
-            .returns::<AgentStockView>(),
+            .may_fail_with(&[Code::VersionMismatch]),
     ]
 }
 
@@ -115,11 +110,11 @@ fn selected_sku(query: &Query<'_>) -> ApiResult<Option<SkuId>> {
     query.read_given("sku_id", "the id of a SKU", |text| SkuId::parse_prefixed(text).ok())
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
+async fn list(call: Call) -> ApiResult<Json<PageView<AgentStockView>>> {
     let query = call.query()?;
     let (sku, in_stock) = (selected_sku(&query)?, query.read_switch("in_stock", "SKUs with available units")?);
     let (agent, _) = agent_to_read(&call).await?;
-    documents::page::<AgentStock, _>(&call, AgentStock::list(agent, sku), |view, document| {
+    documents::page_of::<AgentStock, _>(&call, AgentStock::list(agent, sku), |view, document| {
         let stock: AgentStock = document.read()?;
         if in_stock && stock.available() == 0 {
             return Ok(None);
@@ -130,11 +125,11 @@ async fn list(call: Call) -> ApiResult<Reply> {
     .await
 }
 
-async fn movements(call: Call) -> ApiResult<Reply> {
+async fn movements(call: Call) -> ApiResult<Json<PageView<AgentMovementView>>> {
     let query = call.query()?;
     let (sku, kind) = (selected_sku(&query)?, query.read_choice("type", &AgentMoveKind::ALL, AgentMoveKind::as_str)?);
     let (agent, _) = agent_to_read(&call).await?;
-    sorted_page::<AgentMovement, _>(&call, AgentStock::list(agent, sku), true, |view, document| {
+    sorted_page_of::<AgentMovement, _>(&call, AgentStock::list(agent, sku), true, |view, document| {
         let movement: AgentMovement = document.read()?;
         if kind.is_some_and(|kind| kind != movement.kind) {
             return Ok(None);
@@ -157,8 +152,7 @@ struct AgentCountBody {
     reason: Option<FreeText>,
 }
 
-async fn set(mut call: Call) -> ApiResult<Reply> {
-    let given: AgentCountBody = parse(&call.body().await?)?;
+async fn set(call: Call, JsonBody(given): JsonBody<AgentCountBody>) -> ApiResult<Json<AgentStockView>> {
     let mut check = Check::default();
     let sku = check.read("/sku_id", given.sku_id);
     let quantity = check.read("/quantity", given.quantity);
@@ -171,5 +165,5 @@ async fn set(mut call: Call) -> ApiResult<Reply> {
     let document = written_document(&written)?;
     // A retry gets the same bytes, so the response has no name, which may change.
     let stock = AgentStockView::new(document.read()?, document, None, written.index);
-    Ok(Reply::json(Success::Ok, &stock).version(document.version).written(written.index, written.replayed))
+    Ok(Json::new(&stock).version(document.version).written(&written))
 }

@@ -3,9 +3,8 @@
 use agora_actors::{OrderFilter, QuoteOptions};
 use agora_api_base::{
     access::{auth::Access, permissions::OpenTo},
-    endpoint::{Call, Endpoint, odd_answer},
+    endpoint::{Call, Endpoint, JsonBody, odd_answer},
     request::{
-        body::parse,
         check::Check,
         cursor::Cursor,
         headers::Reading,
@@ -15,8 +14,8 @@ use agora_api_base::{
         money::GivenMoney,
         page::{CountedPageView, PageView},
         problem::{ApiResult, Problem, Success},
-        reply::Reply,
         schema::{about, one_of},
+        typed::{Created, Json},
     },
     shared::{
         bill_views::QuoteView,
@@ -53,22 +52,17 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::OrdersRead)
             .open_to(OpenTo::Customers)
             .requires(Access::Shop)
-            .about("Returns what a restock would cost at the prices of the agent's tier.")
-            .body::<AgentRestockBody>()
-            .returns::<QuoteView<'_>>(),
+            .about("Returns what a restock would cost at the prices of the agent's tier."),
         Endpoint::write(Method::POST, PATH, "placeAgentRestock", place)
             .needs(Permission::OrdersWrite)
             .open_to(OpenTo::Customers)
-            .about("Places an order of the agent's account. Its completion adds its units to the agent's stock.")
-            .body::<AgentRestockBody>()
-            .creates::<OrderView<'_>>(),
+            .about("Places an order of the agent's account. Its completion adds its units to the agent's stock."),
         Endpoint::get(PATH, Access::Shop, "listAgentRestocks", list)
             .needs(Permission::OrdersRead)
             .open_to(OpenTo::Customers)
             .about("Lists an agent's restocks and the orders that replace their goods, newest first.")
             .reads(&["status", "limit", "cursor"])
-            .describes(parameter)
-            .returns::<CountedPageView<OrderView<'_>>>(),
+            .describes(parameter),
     ]
 }
 
@@ -95,9 +89,7 @@ struct AgentRestockBody {
 }
 
 /// Returns the purchase in the body, without its account.
-async fn requested_purchase(call: &mut Call) -> ApiResult<Purchase> {
-    let bytes = call.body().await?;
-    let given: AgentRestockBody = parse(&bytes)?;
+fn requested_purchase(call: &Call, given: AgentRestockBody) -> ApiResult<Purchase> {
     let given: PurchaseBody<'_> = PurchaseBody {
         items: given.items.0,
         address: given.address,
@@ -116,9 +108,10 @@ async fn requested_purchase(call: &mut Call) -> ApiResult<Purchase> {
     Ok(check.done(purchase)?)
 }
 
-async fn quote(mut call: Call) -> ApiResult<Reply> {
+async fn quote(call: Call, body: ApiResult<JsonBody<AgentRestockBody>>) -> ApiResult<Json<QuoteView<'static>>> {
     call.check_open()?;
-    let mut purchase = requested_purchase(&mut call).await?;
+    let JsonBody(given) = body?;
+    let mut purchase = requested_purchase(&call, given)?;
     let (_, agent) = agent_to_read(&call).await?;
     let rejected = |rejection: Rejection| Box::new(Problem::from(&rejection));
     purchase.account = Some(agent.customer_id);
@@ -129,22 +122,22 @@ async fn quote(mut call: Call) -> ApiResult<Reply> {
     let pricing = call.price_basket(purchase.items.len(), move |call| {
         let mut quote = call.api.shop.quote_restocks(&view, &[purchase], &options)?.swap_remove(0).map_err(rejected)?;
         call.translate_quote(&view, &mut quote)?;
-        Ok(Reply::json(Success::Ok, &QuoteView::of(&quote, view.index())).read(view.index(), view.staleness()))
+        Ok(Json::new(&QuoteView::of(&quote, view.index())).read(&view))
     });
     pricing.await
 }
 
-async fn place(mut call: Call) -> ApiResult<Reply> {
-    let mut purchase = requested_purchase(&mut call).await?;
+async fn place(call: Call, JsonBody(given): JsonBody<AgentRestockBody>) -> ApiResult<Created<OrderView<'static>>> {
+    let mut purchase = requested_purchase(&call, given)?;
     let (id, agent) = agent_to_change(&call).await?;
     purchase.account = Some(agent.customer_id);
     call.check_purchase(&purchase).await?;
     let written = call.write(Command::Purchase(PurchaseRequest::restock(id.uid(), purchase))).await?;
     let Answer::Order { order, .. } = &written.answer else { return Err(odd_answer(&written)) };
-    Ok(show_written(&call, Success::Created, &written)?.at(format!("{ORDERS}/{}", order.id.0)))
+    Ok(Created::unchecked(show_written(&call, Success::Created, &written)?).at(format!("{ORDERS}/{}", order.id.0)))
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
+async fn list(call: Call) -> ApiResult<Json<CountedPageView<OrderView<'static>>>> {
     let query = call.query()?;
     let (limit, status) = (query.limit()?, query.read_choice("status", &OrderStatus::ALL, OrderStatus::as_str)?);
     let name = format!("restocks {} {status:?}", call.param("agent_id"));
@@ -165,5 +158,5 @@ async fn list(call: Call) -> ApiResult<Reply> {
         next_cursor: next.map(|next| call.api.cursors.seal(&name, next)),
         as_of_index: view.index(),
     };
-    Ok(Reply::json(Success::Ok, &CountedPageView { page: body, count: None }).read(view.index(), view.staleness()))
+    Ok(Json::new(&CountedPageView { page: body, count: None }).read(&view))
 }

@@ -3,21 +3,20 @@
 use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
     access::{auth::Access, identity, permissions::OpenTo},
-    documents::{self, json_text, path_id},
-    endpoint::{Call, Endpoint},
+    documents,
+    endpoint::{Call, Endpoint, JsonBody, NoBody},
     request::{
-        body::{Nothing, parse, parse_or_empty},
         check::Check,
         fields::required,
-        headers::{self, Expected, Reading},
+        headers::{Expected, Reading},
         inputs::{FreeText, GivenId, Label, Omittable, UpperCode},
         parameters,
     },
     response::{
         page::PageView,
-        problem::{ApiResult, Success},
-        reply::Reply,
+        problem::ApiResult,
         schema::{about, code},
+        typed::{Created, Json},
     },
 };
 use agora_domain::{
@@ -25,7 +24,7 @@ use agora_domain::{
     agents::{Agent, AgentAction, AgentEdit, AgentStatus, NewAgent, TeamRequest},
     catalogue::PRICE_CODE_CHARS_MAX,
     command::NAME_CHARS_MAX,
-    document::{DocumentId, DocumentOperation, ListKey},
+    document::{DocumentId, DocumentRequest, ListKey},
     id::PrefixedId,
     people::Permission,
 };
@@ -44,42 +43,29 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::write(Method::POST, "/api/v2/agents", "createAgent", create)
             .needs(Permission::AgentsWrite)
-            .about("Makes an account an active agent.")
-            .body::<NewAgentBody>()
-            .creates::<AgentView>(),
+            .about("Makes an account an active agent."),
         Endpoint::get("/api/v2/agents", Access::Shop, "listAgents", list)
             .needs(Permission::AgentsRead)
             .about("Lists agents and applications, by default the newest first.")
             .reads(&["status", "tier", "parent_id", "owing", "q", "sort", "limit", "cursor"])
-            .describes(parameter)
-            .returns::<PageView<AgentView>>(),
+            .describes(parameter),
         Endpoint::get("/api/v2/agents/{agent_id}", Access::Shop, "getAgent", read)
             .needs(Permission::AgentsRead)
             .open_to(OpenTo::Customers)
-            .about("Returns an agent with the numbers of team members and buyers.")
-            .returns::<AgentView>(),
+            .about("Returns an agent with the numbers of team members and buyers."),
         Endpoint::write(Method::PATCH, "/api/v2/agents/{agent_id}", "changeAgent", patch)
-            .versioned()
             .needs(Permission::AgentsWrite)
-            .about("Changes an agent's name, tier or status. `ACTIVE` also approves an application.")
-            .body::<AgentPatch>()
-            .returns::<AgentView>(),
+            .about("Changes an agent's name, tier or status. `ACTIVE` also approves an application."),
         Endpoint::write(Method::POST, "/api/v2/agents/{agent_id}/reject", "rejectAgent", reject)
             .needs(Permission::AgentsWrite)
-            .about("Rejects an application. The customer sees the reason, and may apply again.")
-            .body::<AgentRejection>()
-            .returns::<AgentView>(),
+            .about("Rejects an application. The customer sees the reason, and may apply again."),
         Endpoint::write(Method::POST, "/api/v2/agents/{agent_id}/move", "moveAgent", move_agent)
             .needs(Permission::AgentsWrite)
-            .about("Moves an agent with team and buyers below another one. Placed orders keep their agents.")
-            .body::<AgentMove>()
-            .returns::<AgentView>(),
+            .about("Moves an agent with team and buyers below another one. Placed orders keep their agents."),
         Endpoint::write(Method::POST, "/api/v2/agents/{agent_id}/rotate-code", "rotateInviteCode", rotate_code)
             .needs(Permission::AgentsWrite)
             .open_to(OpenTo::Customers)
-            .about("Replaces an agent's invite code. Earlier links stop working, and buyers stay bound.")
-            .optional_body::<Nothing>()
-            .returns::<AgentView>(),
+            .about("Replaces an agent's invite code. Earlier links stop working, and buyers stay bound."),
     ]
 }
 
@@ -151,8 +137,7 @@ pub(super) fn new_code(call: &Call, subject: Uid) -> ApiResult<String> {
     Ok(Agent::new_code(&call.secret("invite code", &subject.to_string())?))
 }
 
-async fn create(mut call: Call) -> ApiResult<Reply> {
-    let given = parse::<NewAgentBody>(&call.body().await?)?;
+async fn create(call: Call, JsonBody(given): JsonBody<NewAgentBody>) -> ApiResult<Created<AgentView>> {
     let mut check = Check::default();
     let account = check.read("/customer_id", given.customer_id);
     let name = check.value("/name", given.name);
@@ -165,7 +150,7 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
     show_created(&call, &call.write(team_command(TeamRequest::Appoint { agent, tier, is_at_top })).await?)
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
+async fn list(call: Call) -> ApiResult<Json<PageView<AgentView>>> {
     let query = call.query()?;
     let status = query.read_choice("status", &STATUSES, AgentStatus::as_str)?;
     let parent = query.read_given("parent_id", "none, or an agent id such as agt_01…", |text| match text {
@@ -184,7 +169,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
             && !(is_owing && rows.agent_debts(Some(document.id))?.is_empty());
         is_selected.then(|| AgentView::read(&call, rows, document, LISTED_COUNT_MAX)).transpose()
     };
-    documents::sorted_page::<Agent, _>(&call, key.unwrap_or(ListKey::ALL), newest_first, show).await
+    documents::sorted_page_of::<Agent, _>(&call, key.unwrap_or(ListKey::ALL), newest_first, show).await
 }
 
 /// `sought` is in lower case.
@@ -195,16 +180,18 @@ fn is_found(id: DocumentId<Agent>, agent: &Agent, sought: &str) -> bool {
         || agent.customer_id.to_string() == sought
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
-    let id = path_id::<Agent>(&call)?;
+async fn read(call: Call, id: DocumentId<Agent>) -> ApiResult<Json<AgentView>> {
     let rows = call.view(Reading::One).await?;
     visible_agent(&call, &rows, id)?;
     show_read(&call, &rows, id)
 }
 
-async fn patch(mut call: Call) -> ApiResult<Reply> {
-    let (id, expected) = (path_id::<Agent>(&call)?, headers::if_match(&call.headers)?);
-    let given = parse::<AgentPatch>(&call.body().await?)?;
+async fn patch(
+    call: Call,
+    id: DocumentId<Agent>,
+    expected: Expected,
+    JsonBody(given): JsonBody<AgentPatch>,
+) -> ApiResult<Json<AgentView>> {
     let mut check = Check::default();
     if given.name.0.is_none() && given.tier.0.is_none() && given.status.0.is_none() {
         check.wrong("", "REQUIRED", "must have at least one of name, tier and status");
@@ -228,37 +215,39 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
             Some(expected.choose(documents::find(&rows, id)?.version))
         }
     };
-    show_written(&call, &call.write_under(key, command(if_version)).await?, Success::Ok)
+    show_written(&call, &call.write_under(key, command(if_version)).await?)
 }
 
-async fn reject(mut call: Call) -> ApiResult<Reply> {
-    let agent = path_id::<Agent>(&call)?.uid();
-    let AgentRejection { reason } = parse(&call.body().await?)?;
+async fn reject(
+    call: Call,
+    id: DocumentId<Agent>,
+    JsonBody(given): JsonBody<AgentRejection>,
+) -> ApiResult<Json<AgentView>> {
     let mut check = Check::default();
-    let reason = check.read("/reason", reason);
+    let reason = check.read("/reason", given.reason);
     let (status, by) = (Some(AgentStatus::Rejected), call.principal().public_name());
     let edit = AgentEdit { name: None, tier: None, status, by, reason: check.done(reason)? };
-    let written = call.write(team_command(TeamRequest::Edit { agent, if_version: None, edit })).await?;
-    show_written(&call, &written, Success::Ok)
+    let written = call.write(team_command(TeamRequest::Edit { agent: id.uid(), if_version: None, edit })).await?;
+    show_written(&call, &written)
 }
 
-async fn move_agent(mut call: Call) -> ApiResult<Reply> {
-    let agent = path_id::<Agent>(&call)?.uid();
-    let given = parse::<AgentMove>(&call.body().await?)?;
+async fn move_agent(
+    call: Call,
+    id: DocumentId<Agent>,
+    JsonBody(given): JsonBody<AgentMove>,
+) -> ApiResult<Json<AgentView>> {
     let mut check = Check::default();
     let parent = check.value("/parent_id", given.parent_id).map(PrefixedId::uid);
     let reason = check.read("/reason", given.reason.unwrap_or_default());
-    let request = TeamRequest::Move { agent, parent, by: call.principal().public_name(), reason: check.done(reason)? };
-    show_written(&call, &call.write(team_command(request)).await?, Success::Ok)
+    let request =
+        TeamRequest::Move { agent: id.uid(), parent, by: call.principal().public_name(), reason: check.done(reason)? };
+    show_written(&call, &call.write(team_command(request)).await?)
 }
 
-async fn rotate_code(mut call: Call) -> ApiResult<Reply> {
-    let id = path_id::<Agent>(&call)?;
-    let Nothing {} = parse_or_empty(&call.body().await?)?;
+async fn rotate_code(call: Call, id: DocumentId<Agent>, _: NoBody) -> ApiResult<Json<AgentView>> {
     let rows = identity::read(&call.api, Consistency::Linearizable, None).await?;
     visible_agent(&call, &rows, id)?;
     drop(rows);
     let action = AgentAction::RotateCode { invite_code: new_code(&call, id.uid())? };
-    let written = documents::change(&call, id, None, DocumentOperation::Perform(json_text(&action))).await?;
-    show_written(&call, &written, Success::Ok)
+    show_written(&call, &call.write(DocumentRequest::perform::<Agent>(id.uid(), &action)).await?)
 }

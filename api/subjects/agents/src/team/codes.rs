@@ -14,9 +14,9 @@ use agora_api_base::{
     parts::Part,
     request::{headers::Reading, parameters},
     response::{
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
         schema::{about, one_of},
+        typed::Json,
     },
     shared::{
         alipay_app::alipay_app,
@@ -51,8 +51,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
             .about("Returns the picture that opens a mini program of WeChat or Alipay with an agent's invite code.")
             .reads(&["app_id", "version"])
             .describes(parameter)
-            .may_fail_with(&[Code::SignInUnavailable, Code::ProviderUnavailable])
-            .returns::<MiniProgramCode>(),
+            .may_fail_with(&[Code::SignInUnavailable, Code::ProviderUnavailable]),
     ]
 }
 
@@ -135,7 +134,7 @@ impl MiniProgram {
     }
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
+async fn read(call: Call) -> ApiResult<Json<MiniProgramCode>> {
     let query = call.query()?;
     let wants_trial = query.read_choice("version", &VERSIONS, |version| version)? == Some("trial");
     let view = call.view(Reading::One).await?;
@@ -151,7 +150,7 @@ async fn read(call: Call) -> ApiResult<Reply> {
     drop(view);
 
     let code = code_of(&call, &program, agent.invite_code, is_trial).await?;
-    Ok(Reply::json(Success::Ok, &code).read(index, staleness))
+    Ok(Json::new(&code).read_at(index, staleness))
 }
 
 async fn code_of(

@@ -3,10 +3,9 @@
 use agora_actors::{Consistency, ReadView, Written};
 use agora_api_base::{
     access::{auth::Access, identity},
-    endpoint::{Call, Endpoint, written_document},
+    endpoint::{Call, Endpoint, JsonBody, OptionalBody, written_document},
     request::{
         as_sent::SentRequest,
-        body::{parse, parse_or_empty},
         check::Check,
         fields::required,
         headers::Reading,
@@ -14,9 +13,9 @@ use agora_api_base::{
         parameters,
     },
     response::{
-        problem::{ApiResult, Code, Success},
-        reply::Reply,
+        problem::{ApiResult, Code},
         text::Text,
+        typed::{Created, Json},
     },
 };
 use agora_domain::{
@@ -45,30 +44,21 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
             .about("Returns whether an invite code is valid and whose it is, and whether customers may apply.")
             .reads(&["invite_code"])
             .describes(|name| (name == "invite_code").then(|| parameters::like("7K9ZQ2M4XD", "In any case.")))
-            .may_fail_with(&[Code::StaleRead])
-            .returns::<AgentInvitation>(),
+            .may_fail_with(&[Code::StaleRead]),
         Endpoint::get("/api/v2/me/agent", Access::Customer, "getOwnAgent", read_own)
             .about("Returns the customer's own agent or application.")
-            .may_fail_with(&[Code::NotFound])
-            .returns::<AgentView>(),
+            .may_fail_with(&[Code::NotFound]),
         Endpoint::write(Method::POST, "/api/v2/me/agent", "applyAsAgent", apply)
             .requires(Access::Customer)
-            .about("Applies to become an agent, also after a rejection. The inviting agent becomes the parent.")
-            .optional_body::<AgentApplication>()
-            .creates::<AgentView>(),
+            .about("Applies to become an agent, also after a rejection. The inviting agent becomes the parent."),
         Endpoint::get("/api/v2/me/referrer", Access::Customer, "getOwnReferrer", read_referrer)
-            .about("Returns the agent to whom the customer is bound.")
-            .returns::<ReferrerView>(),
+            .about("Returns the agent to whom the customer is bound."),
         Endpoint::write(Method::POST, "/api/v2/me/referrer", "acceptInviteCode", bind)
             .requires(Access::Customer)
-            .about("Binds the customer to the agent with an invite code. Only staff can change that.")
-            .body::<NewReferrer>()
-            .returns::<ReferrerView>(),
+            .about("Binds the customer to the agent with an invite code. Only staff can change that."),
         Endpoint::write(Method::PUT, "/api/v2/customers/{account_id}/referrer", "setCustomerReferrer", rebind)
             .needs(Permission::AgentsWrite)
-            .about("Binds a customer to another agent, or to none. Placed orders keep their agents.")
-            .body::<ReferrerChange>()
-            .returns::<ReferrerView>(),
+            .about("Binds a customer to another agent, or to none. Placed orders keep their agents."),
     ]
 }
 
@@ -107,17 +97,17 @@ struct AgentInvitation {
     applications_open: bool,
 }
 
-async fn check_code(call: Call) -> ApiResult<Reply> {
+async fn check_code(call: Call) -> ApiResult<Json<AgentInvitation>> {
     let code = call.query()?.given("invite_code").map(str::to_owned);
     let name = match code {
         Some(code) => call.inviter(&code).await?.map(|(_, agent)| agent.name),
         None => None,
     };
     let applications_open = call.api.shop.rules()?.agents.applications_open;
-    Ok(Reply::json(Success::Ok, &AgentInvitation { is_valid: name.is_some(), agent_name: name, applications_open }))
+    Ok(Json::new(&AgentInvitation { is_valid: name.is_some(), agent_name: name, applications_open }))
 }
 
-async fn read_own(call: Call) -> ApiResult<Reply> {
+async fn read_own(call: Call) -> ApiResult<Json<AgentView>> {
     let rows = call.view(Reading::One).await?;
     show_read(&call, &rows, own_agent(&call, &rows)?.0)
 }
@@ -127,9 +117,9 @@ async fn find_sent(call: &Call, sent: &Value) -> ApiResult<SentRequest> {
     SentRequest::find(call, &identity::read(&call.api, Consistency::Linearizable, None).await?, None, sent)
 }
 
-async fn apply(mut call: Call) -> ApiResult<Reply> {
+async fn apply(call: Call, body: ApiResult<OptionalBody<AgentApplication>>) -> ApiResult<Created<AgentView>> {
     let account = AccountId(call.caller.person()?);
-    let given = parse_or_empty::<AgentApplication>(&call.body().await?)?;
+    let OptionalBody(given) = body?;
     let as_sent = json!({
         "name": given.name.as_ref().map(|name| &name.0),
         "application": given.application.as_ref().map(|text| &text.0),
@@ -162,27 +152,31 @@ struct ReferrerView {
     referrer_name: Option<String>,
 }
 
-fn referrer_view(rows: &ReadView, account: AccountId, referrer: Option<DocumentId<Agent>>) -> ApiResult<Reply> {
+fn referrer_view(
+    rows: &ReadView,
+    account: AccountId,
+    referrer: Option<DocumentId<Agent>>,
+) -> ApiResult<Json<ReferrerView>> {
     let name = name_of(rows, referrer)?;
     let body = ReferrerView { customer_id: Text(account), referrer_id: referrer, referrer_name: name };
-    Ok(Reply::json(Success::Ok, &body))
+    Ok(Json::new(&body))
 }
 
-async fn read_referrer(call: Call) -> ApiResult<Reply> {
+async fn read_referrer(call: Call) -> ApiResult<Json<ReferrerView>> {
     let account = AccountId(call.caller.person()?);
     let rows = call.view(Reading::One).await?;
     let referrer = rows.content::<Customer>(account.0)?.and_then(|customer| customer.referrer_id);
-    Ok(referrer_view(&rows, account, referrer)?.read(rows.index(), rows.staleness()))
+    Ok(referrer_view(&rows, account, referrer)?.read(&rows))
 }
 
-fn show_bound(call: &Call, written: &Written) -> ApiResult<Reply> {
+fn show_bound(call: &Call, written: &Written) -> ApiResult<Json<ReferrerView>> {
     let (rows, customer) = (call.api.shop.read_local()?, written_document(written)?.read::<Customer>()?);
-    Ok(referrer_view(&rows, customer.account_id, customer.referrer_id)?.written(written.index, written.replayed))
+    Ok(referrer_view(&rows, customer.account_id, customer.referrer_id)?.written(written))
 }
 
-async fn bind(mut call: Call) -> ApiResult<Reply> {
+async fn bind(call: Call, body: ApiResult<JsonBody<NewReferrer>>) -> ApiResult<Json<ReferrerView>> {
     let account = AccountId(call.caller.person()?);
-    let NewReferrer { invite_code } = parse(&call.body().await?)?;
+    let JsonBody(NewReferrer { invite_code }) = body?;
     let as_sent = json!({"invite_code": invite_code});
     let sent = find_sent(&call, &as_sent).await?;
     let written = if let Some(written) = sent.answer()? {
@@ -194,9 +188,9 @@ async fn bind(mut call: Call) -> ApiResult<Reply> {
     show_bound(&call, &written)
 }
 
-async fn rebind(mut call: Call) -> ApiResult<Reply> {
+async fn rebind(call: Call, body: ApiResult<JsonBody<ReferrerChange>>) -> ApiResult<Json<ReferrerView>> {
     let account = call.account_id()?;
-    let ReferrerChange { referrer_id } = parse(&call.body().await?)?;
+    let JsonBody(ReferrerChange { referrer_id }) = body?;
     let mut check = Check::default();
     let referrer = check.read("/referrer_id", referrer_id);
     let referrer = check.done(referrer)?.map(PrefixedId::uid);

@@ -7,16 +7,16 @@ use std::collections::VecDeque;
 use agora_actors::ReadView;
 use agora_api_base::{
     access::{auth::Access, permissions::OpenTo},
-    documents::{self, path_id},
+    documents,
     endpoint::{Call, Endpoint},
     request::{headers::Reading, parameters},
     response::{
         page::PageView,
-        problem::{ApiResult, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Problem},
         schema::{about, whole},
         text::Text,
         time::Time,
+        typed::Json,
     },
 };
 use agora_domain::{
@@ -44,16 +44,13 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
     let endpoints = [
         Endpoint::get("/api/v2/agents/{agent_id}/tree", Access::Shop, "getAgentTree", tree)
             .about("Returns up to 500 agents below one, level by level.")
-            .reads(&["depth"])
-            .returns::<AgentTree>(),
+            .reads(&["depth"]),
         Endpoint::get("/api/v2/agents/{agent_id}/team", Access::Shop, "listAgentTeam", team)
             .about("Lists the agents directly below one, or below a member of its team, the newest first.")
-            .reads(&["parent_id", "limit", "cursor"])
-            .returns::<PageView<TeamMemberView>>(),
+            .reads(&["parent_id", "limit", "cursor"]),
         Endpoint::get("/api/v2/agents/{agent_id}/buyers", Access::Shop, "listAgentBuyers", buyers)
             .about("Lists the customers who are bound to an agent, the newest accounts first.")
-            .reads(&["limit", "cursor"])
-            .returns::<PageView<AgentBuyer>>(),
+            .reads(&["limit", "cursor"]),
     ];
     let open = |endpoint: Endpoint| endpoint.needs(Permission::AgentsRead).open_to(OpenTo::Customers);
     endpoints.map(|endpoint| open(endpoint).describes(parameter)).into()
@@ -130,8 +127,7 @@ struct AgentTree {
     as_of_index: u64,
 }
 
-async fn tree(call: Call) -> ApiResult<Reply> {
-    let top = path_id::<Agent>(&call)?;
+async fn tree(call: Call, top: DocumentId<Agent>) -> ApiResult<Json<AgentTree>> {
     let must_be = format!("a whole number from 1 to {DEPTH_MAX}");
     let valid = |text: &str| text.parse::<usize>().ok().filter(|depth| (1..=DEPTH_MAX).contains(depth));
     let depth = call.query()?.read_given("depth", &must_be, valid)?.unwrap_or(DEPTH_DEFAULT);
@@ -152,11 +148,10 @@ async fn tree(call: Call) -> ApiResult<Reply> {
         }
     }
     let body = AgentTree { data, depth, is_complete, as_of_index: rows.index() };
-    Ok(Reply::json(Success::Ok, &body).read(rows.index(), rows.staleness()))
+    Ok(Json::new(&body).read(&rows))
 }
 
-async fn team(call: Call) -> ApiResult<Reply> {
-    let top = path_id::<Agent>(&call)?;
+async fn team(call: Call, top: DocumentId<Agent>) -> ApiResult<Json<PageView<TeamMemberView>>> {
     let valid = |text: &str| DocumentId::<Agent>::parse_prefixed(text).ok();
     let parent = call.query()?.read_given("parent_id", "an agent id such as agt_01…", valid)?.unwrap_or(top);
     let rows = call.view(Reading::One).await?;
@@ -166,7 +161,7 @@ async fn team(call: Call) -> ApiResult<Reply> {
     drop(rows);
     let show =
         |rows: &ReadView, document: &Document| TeamMemberView::new(&call, rows, document, level, visible).map(Some);
-    documents::sorted_page::<Agent, _>(&call, Agent::team_of(parent), true, show).await
+    documents::sorted_page_of::<Agent, _>(&call, Agent::team_of(parent), true, show).await
 }
 
 /// Returns the level that the team of `parent` has below `top`.
@@ -201,8 +196,7 @@ struct AgentBuyer {
     created_at: Time,
 }
 
-async fn buyers(call: Call) -> ApiResult<Reply> {
-    let id = path_id::<Agent>(&call)?;
+async fn buyers(call: Call, id: DocumentId<Agent>) -> ApiResult<Json<PageView<AgentBuyer>>> {
     let rows = call.view(Reading::One).await?;
     visible_agent(&call, &rows, id)?;
     drop(rows);
@@ -216,5 +210,5 @@ async fn buyers(call: Call) -> ApiResult<Reply> {
             created_at: Time(document.created_ms),
         }))
     };
-    documents::sorted_page::<Customer, _>(&call, Customer::referred_by(id), true, show).await
+    documents::sorted_page_of::<Customer, _>(&call, Customer::referred_by(id), true, show).await
 }

@@ -1,27 +1,23 @@
 //! `/config/agents`: whether the shop works with agents, and the rules of their withdrawals.
 
 use agora_api_base::{
-    documents::json_text,
-    endpoint::{Call, Endpoint},
+    access::auth::Access,
+    endpoint::{Call, Endpoint, SentBody},
     forms::{
         Form, PatchBody, RuleWrite,
         replace::{self, ReplacedView},
     },
+    request::headers::{Expected, Reading},
     response::{
         problem::{ApiResult, Code, Problem},
-        reply::Reply,
         schema::merge,
+        typed::Json,
     },
 };
-use agora_domain::{
-    Command,
-    agents::AgentSettings,
-    document::{DocumentBody, DocumentOperation},
-    people::Permission,
-    pricing::CheckedRule,
-};
+use agora_domain::{agents::AgentSettings, document::DocumentBody, people::Permission, pricing::CheckedRule};
 use http::Method;
 use schemars::JsonSchema;
+use serde::Serialize;
 use serde_json::{Value, json};
 
 const PATH: &str = "/api/v2/config/agents";
@@ -32,7 +28,7 @@ static FORM: Form<AgentSettings> = Form::new(|settings, reader| {
 });
 
 /// The fields that `show_protections` adds to a response if they are not stored.
-#[derive(JsonSchema)]
+#[derive(Serialize, JsonSchema)]
 #[schemars(description = "", extend("required" = [
     "release_after_returns", "debts_set_off", "new_payees_confirmed", "unpaid_restocks_max_bps"
 ]))]
@@ -40,20 +36,24 @@ struct AgentProtections {}
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
-        replace::read::<AgentSettings>(PATH, "getAgentSettings")
+        Endpoint::get(PATH, Access::Shop, "getAgentSettings", read)
             .needs(Permission::AgentsRead)
-            .about("Returns the settings of agents and of their withdrawals.")
-            .returns::<ReplacedView<AgentSettings, AgentProtections>>(),
+            .about("Returns the settings of agents and of their withdrawals."),
         Endpoint::write(Method::PATCH, PATH, "changeAgentSettings", patch)
-            .versioned()
             .needs(Permission::AgentsWrite)
-            .about("Changes some settings of agents. A change of `withdrawals` or of a protection also needs `settings:write`.")
-            .body::<PatchBody<AgentSettings>>()
-            .returns::<ReplacedView<AgentSettings, AgentProtections>>(),
+            .about("Changes some settings of agents. A change of `withdrawals` or of a protection also needs `settings:write`."),
     ]
 }
 
-async fn patch(mut call: Call) -> ApiResult<Reply> {
+async fn read(call: Call) -> ApiResult<Json<ReplacedView<AgentSettings, AgentProtections>>> {
+    replace::stored(&call.view(Reading::One).await?, AgentSettings::KIND.only_id(), AgentProtections {})
+}
+
+async fn patch(
+    call: Call,
+    expected: Expected,
+    sent: SentBody<PatchBody<AgentSettings>>,
+) -> ApiResult<Json<ReplacedView<AgentSettings, AgentProtections>>> {
     let may_set_rules = call.may(Permission::SettingsWrite);
     let command = |write: &RuleWrite| {
         let stored = Some(write.stored_content::<AgentSettings>()?).filter(Value::is_object);
@@ -70,8 +70,8 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
             let detail = "changing withdrawals or a protection needs the permission settings:write";
             return Err(Problem::new(Code::Forbidden, detail));
         }
-        write.request::<AgentSettings>(DocumentOperation::Put(json_text(&after))).map(Command::Document)
+        write.replace_with(&after)
     };
-    let written = replace::receive(&mut call, AgentSettings::KIND.only_id()).await?.submit(&call, command).await?;
-    replace::show_written::<AgentSettings>(&written, ())
+    let write = replace::begin(&call, AgentSettings::KIND.only_id(), expected, &sent).await?;
+    replace::written(&write.submit(&call, command).await?, AgentProtections {})
 }

@@ -6,10 +6,7 @@ use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
     request::headers::Reading,
-    response::{
-        problem::{ApiResult, Success},
-        reply::Reply,
-    },
+    response::{problem::ApiResult, typed::Json},
 };
 use agora_domain::{
     agents::{Agent, CommissionSettings},
@@ -31,8 +28,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/agents/tiers", Access::Shop, "listAgentTiers", list)
             .needs(Permission::AgentsRead)
-            .about("Lists the tiers that agents, price lists or commission rates name, by their code.")
-            .returns::<AgentTiers>(),
+            .about("Lists the tiers that agents, price lists or commission rates name, by their code."),
     ]
 }
 
@@ -62,7 +58,7 @@ struct TierPriceList {
     status: PriceListStatus,
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
+async fn list(call: Call) -> ApiResult<Json<AgentTiers>> {
     let (rows, rules) = (call.view(Reading::Many).await?, call.api.shop.rules()?);
     let mut tiers: BTreeMap<String, Vec<TierPriceList>> = BTreeMap::new();
     // The first agent of each list names its tier.
@@ -89,5 +85,5 @@ async fn list(call: Call) -> ApiResult<Reply> {
         data.push(AgentTier { tier, agents, price_lists });
     }
     let body = AgentTiers { data, is_complete, as_of_index: rows.index() };
-    Ok(Reply::json(Success::Ok, &body).read(rows.index(), rows.staleness()))
+    Ok(Json::new(&body).read(&rows))
 }

@@ -6,9 +6,9 @@ use agora_api_base::{
     endpoint::{Call, written_document},
     response::{
         money::MoneyView,
-        problem::{ApiResult, Success},
-        reply::Reply,
+        problem::ApiResult,
         schema::{id, one_of},
+        typed::{Created, Json, TypedReply},
     },
     shared::settings::settings_in,
 };
@@ -122,20 +122,22 @@ impl AgentView {
 }
 
 /// The counts and the money change without a new version, so there is no 304.
-pub(super) fn show_read(call: &Call, rows: &ReadView, id: DocumentId<Agent>) -> ApiResult<Reply> {
+pub(super) fn show_read(call: &Call, rows: &ReadView, id: DocumentId<Agent>) -> ApiResult<Json<AgentView>> {
     let document = documents::find(rows, id)?;
     let body = AgentView::read(call, rows, &document, SINGLE_COUNT_MAX)?;
-    Ok(Reply::json(Success::Ok, &body).version(document.version).read(rows.index(), rows.staleness()))
+    Ok(Json::new(&body).version(document.version).read(rows))
 }
 
-pub(super) fn show_written(call: &Call, written: &Written, success: Success) -> ApiResult<Reply> {
+pub(super) fn show_written<const STATUS: u16>(
+    call: &Call,
+    written: &Written,
+) -> ApiResult<TypedReply<AgentView, STATUS>> {
     let (rows, document) = (call.api.shop.read_local()?, written_document(written)?);
     let body = AgentView::new(call, &rows, document.read()?, document, written.index)?;
-    Ok(Reply::json(success, &body).version(document.version).written(written.index, written.replayed))
+    Ok(TypedReply::new(&body).version(document.version).written(written))
 }
 
 /// Responds with 201 and the address of the agent.
-pub(super) fn show_created(call: &Call, written: &Written) -> ApiResult<Reply> {
-    let id = DocumentId::<Agent>::from(written_document(written)?.id);
-    Ok(show_written(call, written, Success::Created)?.at(format!("/api/v2/agents/{id}")))
+pub(super) fn show_created(call: &Call, written: &Written) -> ApiResult<Created<AgentView>> {
+    Ok(show_written(call, written)?.at(documents::location::<Agent>(written, "/api/v2/agents")?))
 }
