@@ -2,25 +2,24 @@
 
 use agora_api_base::{
     access::auth::Access,
-    documents::{self, DocumentView, path_id, show_written, sorted_page},
-    endpoint::{Call, Endpoint, written_document},
+    documents::{self, DocumentView, sorted_page_of},
+    endpoint::{Call, Endpoint, JsonBody, NoBody, OptionalBody},
     prometheus::MetricsPage,
     request::{
-        body::{Nothing, parse, parse_or_empty},
         check::Check,
         inputs::{GivenId, Label, Ranged},
         parameters,
     },
     response::{
         page::PageView,
-        problem::{ApiResult, Success},
-        reply::Reply,
+        problem::ApiResult,
+        typed::{Created, Json},
     },
     shared::items::GivenItems,
     state::ApiState,
 };
 use agora_domain::{
-    Command, SkuId, Uid,
+    Command, SkuId,
     command::CODE_CHARS_MAX,
     document::{DocumentId, ListKey},
     id::PrefixedId,
@@ -45,22 +44,18 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::write(Method::POST, PATH, "createReservation", create)
             .needs(Permission::StockWrite)
-            .about("Holds units for an owner, in place of the owner's previous reservation.")
-            .body::<ReservationBody>()
-            .creates::<DocumentView<Reservation>>(),
+            .about("Holds units for an owner, in place of the owner's previous reservation."),
         Endpoint::get(PATH, Access::Shop, "listReservations", list)
             .needs(Permission::StockRead)
             .about("Lists reservations, newest first.")
             .reads(&["status_in", "owner", "sku_id", "limit", "cursor"])
-            .describes(parameter)
-            .returns::<PageView<DocumentView<Reservation>>>(),
+            .describes(parameter),
         documents::read::<Reservation>(ONE, "getReservation")
             .needs(Permission::StockRead)
             .about("Returns a reservation."),
         Endpoint::write(Method::DELETE, ONE, "releaseReservation", release)
             .needs(Permission::StockWrite)
-            .about("Releases the units of a reservation.")
-            .returns::<DocumentView<Reservation>>(),
+            .about("Releases the units of a reservation."),
         Endpoint::write(
             Method::POST,
             "/api/v2/stock/reservations/{reservation_id}/extend",
@@ -68,9 +63,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             extend,
         )
         .needs(Permission::StockWrite)
-        .about("Holds the units for at least `ttl_s` seconds from now.")
-        .optional_body::<ReservationExtension>()
-        .returns::<DocumentView<Reservation>>(),
+        .about("Holds the units for at least `ttl_s` seconds from now."),
         Endpoint::write(
             Method::POST,
             "/api/v2/stock/reservations/{reservation_id}/commit",
@@ -78,9 +71,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             commit,
         )
         .needs(Permission::StockWrite)
-        .about("Deducts the units from the stock, because they were sold without an order.")
-        .optional_body::<Nothing>()
-        .returns::<DocumentView<Reservation>>(),
+        .about("Deducts the units from the stock, because they were sold without an order."),
     ]
 }
 
@@ -115,9 +106,10 @@ struct ReservationExtension {
     ttl_s: Option<Ranged<u32, 1, TTL_S_MAX>>,
 }
 
-async fn create(mut call: Call) -> ApiResult<Reply> {
-    let body = call.body().await?;
-    let given: ReservationBody = parse(&body)?;
+async fn create(
+    call: Call,
+    JsonBody(given): JsonBody<ReservationBody>,
+) -> ApiResult<Created<DocumentView<Reservation>>> {
     let mut check = Check::default();
     let new = NewReservation {
         owner: check.value("/owner", given.owner),
@@ -128,40 +120,32 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
     };
     let written =
         call.write(Command::Reservation(ReservationRequest::Create(Box::new(check.done(Some(new))?)))).await?;
-    let document = written_document(&written)?;
-    let id = DocumentId::<Reservation>::from(document.id);
-    Ok(show_written::<Reservation>(&written, document, Success::Created)?.at(format!("{PATH}/{id}")))
+    documents::created(&written, PATH)
 }
 
-async fn extend(mut call: Call) -> ApiResult<Reply> {
-    let reservation = reservation_id(&call)?;
-    let given: ReservationExtension = parse_or_empty(&call.body().await?)?;
+async fn extend(
+    call: Call,
+    id: DocumentId<Reservation>,
+    OptionalBody(given): OptionalBody<ReservationExtension>,
+) -> ApiResult<Json<DocumentView<Reservation>>> {
     let mut check = Check::default();
     let ttl_s = check.value("/ttl_s", given.ttl_s).unwrap_or(TTL_S_DEFAULT);
-    step(&call, check.done(Some(ReservationRequest::Extend { reservation, ttl_s }))?).await
+    step(&call, check.done(Some(ReservationRequest::Extend { reservation: id.uid(), ttl_s }))?).await
 }
 
-async fn commit(mut call: Call) -> ApiResult<Reply> {
-    let reservation = reservation_id(&call)?;
-    parse_or_empty::<Nothing>(&call.body().await?)?;
-    step(&call, ReservationRequest::Commit { reservation, by: call.principal().public_name() }).await
+async fn commit(call: Call, id: DocumentId<Reservation>, _: NoBody) -> ApiResult<Json<DocumentView<Reservation>>> {
+    step(&call, ReservationRequest::Commit { reservation: id.uid(), by: call.principal().public_name() }).await
 }
 
-async fn release(call: Call) -> ApiResult<Reply> {
-    let reservation = reservation_id(&call)?;
-    step(&call, ReservationRequest::Release { reservation, by: call.principal().public_name() }).await
+async fn release(call: Call, id: DocumentId<Reservation>) -> ApiResult<Json<DocumentView<Reservation>>> {
+    step(&call, ReservationRequest::Release { reservation: id.uid(), by: call.principal().public_name() }).await
 }
 
-fn reservation_id(call: &Call) -> ApiResult<Uid> {
-    path_id::<Reservation>(call).map(PrefixedId::uid)
+async fn step(call: &Call, request: ReservationRequest) -> ApiResult<Json<DocumentView<Reservation>>> {
+    documents::shown(&call.write(Command::Reservation(request)).await?)
 }
 
-async fn step(call: &Call, request: ReservationRequest) -> ApiResult<Reply> {
-    let written = call.write(Command::Reservation(request)).await?;
-    show_written::<Reservation>(&written, written_document(&written)?, Success::Ok)
-}
-
-async fn list(call: Call) -> ApiResult<Reply> {
+async fn list(call: Call) -> ApiResult<Json<PageView<DocumentView<Reservation>>>> {
     let query = call.query()?;
     let statuses = query.read_choices("status_in", &ReservationStatus::ALL, ReservationStatus::as_str)?;
     let sku = query.read_given("sku_id", "the id of a SKU", |text| SkuId::parse_prefixed(text).ok())?;
@@ -170,7 +154,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
         (None, [status]) => Reservation::with_status(*status),
         (None, _) => ListKey::ALL,
     };
-    sorted_page::<Reservation, _>(&call, key, true, |_, document| {
+    sorted_page_of::<Reservation, _>(&call, key, true, |_, document| {
         let reservation: Reservation = document.read()?;
         let is_selected = (statuses.is_empty() || statuses.contains(&reservation.status))
             && sku.is_none_or(|sku| reservation.contains(sku));

@@ -4,9 +4,9 @@ use agora_actors::ReadView;
 use agora_api_base::{
     endpoint::Call,
     response::{
-        problem::{ApiResult, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Problem},
         time::Time,
+        typed::Json,
     },
 };
 use agora_domain::{Document, SkuId, document::DocumentBody, id::PrefixedId};
@@ -29,12 +29,12 @@ pub struct SkuDocumentView<T> {
 }
 
 /// Responds with the document or, if there is none, with `default` as version 0.
-pub fn show<T: DocumentBody>(document: Option<&Document>, default: T) -> ApiResult<Reply> {
+pub fn show<T: DocumentBody>(document: Option<&Document>, default: T) -> ApiResult<Json<SkuDocumentView<T>>> {
     let view = SkuDocumentView {
         body: document.map_or(Ok(default), Document::read)?,
         version: document.map_or(0, |document| document.version),
         log_index: document.map_or(0, |document| document.index),
         updated_at: document.map(|document| Time(document.updated_ms)),
     };
-    Ok(Reply::json(Success::Ok, &view).version(view.version))
+    Ok(Json::new(&view).version(view.version))
 }

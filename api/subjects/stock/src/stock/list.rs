@@ -12,11 +12,11 @@ use agora_api_base::{
     response::{
         money::MoneyView,
         page::{CountView, PageView, is_counted},
-        problem::{ApiResult, Code, FieldError, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, FieldError, Problem},
         schema::{about, id, location_id, string},
         text::Text,
         time::Time,
+        typed::Json,
     },
 };
 use agora_domain::{
@@ -58,8 +58,7 @@ pub fn endpoints() -> Vec<Endpoint> {
                 "as_of",
             ])
             .may_fail_with(&[Code::AsOfOutOfRange])
-            .describes(parameter)
-            .returns::<StockLevelPage>(),
+            .describes(parameter),
     ]
 }
 
@@ -176,7 +175,7 @@ struct StockLevelPage {
     as_of_time: Option<Time>,
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
+async fn list(call: Call) -> ApiResult<Json<StockLevelPage>> {
     let query = call.query()?;
     let (limit, is_counted) = (query.limit()?, is_counted(&query)?);
     let mut ids = query.read_list("sku_id_in", "a comma-separated list of SKU ids such as sku_01…", |text| {
@@ -244,16 +243,16 @@ async fn list(call: Call) -> ApiResult<Reply> {
         as_of_index: index,
     };
     if let Some(at) = at {
-        let respond = move || -> ApiResult<Reply> {
+        let respond = move || -> ApiResult<_> {
             let mut past = rows.past(at.index)?;
             let earlier = page.data.into_iter().filter_map(|row| row.in_past(&mut past, location).transpose());
             page.data = earlier.collect::<ApiResult<_>>()?;
             page.as_of_index = at.index;
             let body = StockLevelPage { page, count: None, as_of_time: Some(Time(at.time_ms)) };
-            Ok(Reply::json(Success::Ok, &body).read(index, rows.staleness()))
+            Ok(Json::new(&body).read_at(index, rows.staleness()))
         };
         return spawn_blocking(respond).await.map_err(Problem::storage)?;
     }
     let count = is_counted.then_some(CountView { value: count as u64, exact: true });
-    Ok(Reply::json(Success::Ok, &StockLevelPage { page, count, as_of_time: None }).read(index, rows.staleness()))
+    Ok(Json::new(&StockLevelPage { page, count, as_of_time: None }).read_at(index, rows.staleness()))
 }

@@ -10,6 +10,7 @@ use agora_api_base::{
     shared::postal_address::AddressBody,
 };
 use agora_domain::{
+    ErrorText,
     command::NAME_CHARS_MAX,
     form,
     pricing::{country_of_region, is_country},
@@ -42,16 +43,13 @@ impl Unchecked for NewLocationPlace {
     fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<LocationPlace> {
         let Self { country, region, city, phone, mut serves } = self;
         if serves.len() > SERVED_PLACES_MAX {
-            check.wrong(
-                format_args!("{at}/serves"),
-                "TOO_MANY",
-                format_args!("must have at most {SERVED_PLACES_MAX} items"),
-            );
+            let message = ErrorText::new("must have at most {max} items").with("max", SERVED_PLACES_MAX);
+            check.wrong(format_args!("{at}/serves"), "TOO_MANY", message);
         }
         for (number, code) in serves.iter_mut().enumerate() {
             *code = code.trim().to_ascii_uppercase();
             if !is_country(code) && country_of_region(code).is_none() {
-                let message = format_args!("must be a country such as CN, or a region such as CN-ZJ");
+                let message = "must be a country such as CN, or a region such as CN-ZJ";
                 check.wrong(format_args!("{at}/serves/{number}"), "INVALID", message);
             }
         }

@@ -11,10 +11,7 @@ use agora_api_base::{
         headers::Reading,
         inputs::{FreeText, Label, Omittable, UpperCode},
     },
-    response::{
-        problem::{ApiResult, Success},
-        reply::Reply,
-    },
+    response::{problem::ApiResult, typed::Json},
 };
 use agora_domain::{
     command::NAME_CHARS_MAX,
@@ -49,8 +46,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Deletes a location that never had stock, if `If-Match` names its version, and frees its code."),
         Endpoint::get("/api/v2/stock/locations", Access::Shop, "listStockLocations", list_all)
             .needs(Permission::StockRead)
-            .about("Lists all locations, also the default one, in order of priority.")
-            .returns::<StockLocations>(),
+            .about("Lists all locations, also the default one, in order of priority."),
     ]
 }
 
@@ -120,11 +116,11 @@ struct StockLocations {
     data: Vec<StockLocationView>,
 }
 
-async fn list_all(call: Call) -> ApiResult<Reply> {
+async fn list_all(call: Call) -> ApiResult<Json<StockLocations>> {
     let view = call.view(Reading::One).await?;
     let rules = call.api.shop.rules()?;
     let ids = [LocationId::DEFAULT].into_iter().chain(rules.locations.keys().copied());
     let mut data: Vec<_> = ids.filter_map(|id| Some(StockLocationView { id, location: rules.location(id)? })).collect();
     data.sort_by_key(|one| Reverse(one.location.priority));
-    Ok(Reply::json(Success::Ok, &StockLocations { data }).read(view.index(), view.staleness()))
+    Ok(Json::new(&StockLocations { data }).read(&view))
 }

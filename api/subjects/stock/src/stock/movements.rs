@@ -7,10 +7,10 @@ use agora_api_base::{
     request::{cursor::Cursor, headers::Reading, parameters, query::Query},
     response::{
         page::PageView,
-        problem::{ApiResult, Success},
-        reply::Reply,
+        problem::ApiResult,
         text::{Text, Trace},
         time::{ShopZone, Time},
+        typed::Json,
     },
     shared::{
         actor_view::{ActorNames, ActorView},
@@ -38,8 +38,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::StockRead)
             .about("Lists the stock movements of one SKU or of all SKUs, by default the oldest first.")
             .reads(&["sku_id", "location_id", "order_no", "type_in", "created_gte", "sort", "limit", "cursor"])
-            .describes(parameter)
-            .returns::<PageView<MovementView>>(),
+            .describes(parameter),
     ]
 }
 
@@ -171,7 +170,7 @@ fn first_index(call: &Call, query: &Query<'_>, rows: &ReadView) -> ApiResult<u64
     period.map_or(Ok(0), |(first_ms, _)| Ok(rows.index_at(first_ms - 1)? + 1))
 }
 
-async fn movements(call: Call) -> ApiResult<Reply> {
+async fn movements(call: Call) -> ApiResult<Json<PageView<MovementView>>> {
     let query = call.query()?;
     let limit = query.limit()?;
     let filter = MovementFilter::read(&call, &query)?;
@@ -211,5 +210,5 @@ async fn movements(call: Call) -> ApiResult<Reply> {
         data,
         as_of_index: rows.index(),
     };
-    Ok(Reply::json(Success::Ok, &body).read(rows.index(), rows.staleness()))
+    Ok(Json::new(&body).read(&rows))
 }

@@ -3,15 +3,14 @@
 use agora_actors::read::ShopPast;
 use agora_api_base::{
     access::auth::Access,
-    endpoint::{Call, Endpoint, odd_answer},
+    endpoint::{Call, Endpoint, JsonBody, odd_answer},
     request::{
         as_of::not_yet,
-        body::parse,
         headers::{self, Reading},
     },
     response::{
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
+        typed::Json,
     },
 };
 use agora_domain::{Answer, Command, Entity, SkuId, StockLevel, id::PrefixedId, people::Permission, sku::MoveKind};
@@ -29,24 +28,17 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::StockRead)
             .about("Returns the stock of a SKU.")
             .reads(&["as_of"])
-            .shows_past(read_past)
-            .returns::<StockView>(),
+            .shows_past(read_past),
         Endpoint::write(Method::POST, "/api/v2/stock/adjust", "adjustStock", adjust)
             .needs(Permission::StockWrite)
-            .about("Adds `delta` to the units of a SKU. Reserved units cannot be removed.")
-            .body::<StockAdjustment>()
-            .returns::<StockView>(),
+            .about("Adds `delta` to the units of a SKU. Reserved units cannot be removed."),
         Endpoint::write(Method::POST, "/api/v2/stock/receive", "receiveStock", receive)
             .needs(Permission::StockWrite)
-            .about("Adds received units to the stock of all given SKUs, or of none.")
-            .body::<StockReceipt>()
-            .returns::<ReceiptView<'_>>(),
+            .about("Adds received units to the stock of all given SKUs, or of none."),
         Endpoint::write(Method::POST, "/api/v2/stock/set", "countStock", count)
             .needs(Permission::StockWrite)
             .about("Sets the units on hand at a location, if it still has the expected quantity or version.")
-            .body::<CountedUnits>()
-            .may_fail_with(&[Code::VersionMismatch, Code::PreconditionRequired])
-            .returns::<StockView>(),
+            .may_fail_with(&[Code::VersionMismatch, Code::PreconditionRequired]),
         move_damaged("/api/v2/stock/damage", "damageStock", MoveKind::Damaged)
             .needs(Permission::StockWrite)
             .about("Marks units on hand as damaged. They must not be reserved."),
@@ -59,17 +51,16 @@ pub fn endpoints() -> Vec<Endpoint> {
     ]
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
-    let id = call.id::<SkuId>("sku_id")?;
+async fn read(call: Call, id: SkuId) -> ApiResult<Json<StockView>> {
     let view = call.view(Reading::One).await?;
     let sku = view.sku(id)?.ok_or_else(|| Problem::not_found(SkuId::KIND, id.to_string()))?;
     let reply = if headers::has_already(&call.headers, sku.stock_version) {
-        Reply::not_modified(sku.stock_version)
+        Json::not_modified(sku.stock_version)
     } else {
         let body = StockView::of_totals(StockLevel::from(&sku), sku.extension(), sku.index);
-        Reply::json(Success::Ok, &body).version(sku.stock_version)
+        Json::new(&body).version(sku.stock_version)
     };
-    Ok(reply.read(view.index(), view.staleness()))
+    Ok(reply.read(&view))
 }
 
 fn read_past(call: &Call, past: &mut ShopPast<'_>) -> ApiResult<Value> {
@@ -79,43 +70,39 @@ fn read_past(call: &Call, past: &mut ShopPast<'_>) -> ApiResult<Value> {
     Ok(json!(StockView::of_totals(stock.level, stock.locations.as_ref(), sku.index.min(past.index()))))
 }
 
-async fn adjust(mut call: Call) -> ApiResult<Reply> {
-    let body = call.body().await?;
-    change_one(&call, parse::<StockAdjustment>(&body)?.into_command(call.principal().public_name())?).await
+async fn adjust(call: Call, JsonBody(given): JsonBody<StockAdjustment>) -> ApiResult<Json<StockView>> {
+    change_one(&call, given.into_command(call.principal().public_name())?).await
 }
 
-async fn count(mut call: Call) -> ApiResult<Reply> {
-    let body = call.body().await?;
-    change_one(&call, parse::<CountedUnits>(&body)?.into_command(call.principal().public_name())?).await
+async fn count(call: Call, JsonBody(given): JsonBody<CountedUnits>) -> ApiResult<Json<StockView>> {
+    change_one(&call, given.into_command(call.principal().public_name())?).await
 }
 
 fn move_damaged(path: &'static str, operation: &'static str, kind: MoveKind) -> Endpoint {
-    let handler = move |mut call: Call| async move {
-        let body = call.body().await?;
-        change_one(&call, parse::<DamagedUnits>(&body)?.into_command(kind, call.principal().public_name())?).await
+    let handler = move |call: Call, JsonBody(given): JsonBody<DamagedUnits>| async move {
+        change_one(&call, given.into_command(kind, call.principal().public_name())?).await
     };
-    Endpoint::write(Method::POST, path, operation, handler).body::<DamagedUnits>().returns::<StockView>()
+    Endpoint::write(Method::POST, path, operation, handler)
 }
 
-async fn change_one(call: &Call, command: Command) -> ApiResult<Reply> {
+async fn change_one(call: &Call, command: Command) -> ApiResult<Json<StockView>> {
     let written = call.write(command).await?;
     let views = StockView::of_answer(&written.answer, written.index);
     let Some([view]) = views.as_deref() else { return Err(odd_answer(&written)) };
-    let mut reply = Reply::json(Success::Ok, view);
+    let mut reply = Json::new(view);
     // The ETag of a SKU's stock is the version of its totals.
     if let Answer::Stocks(totals) = &written.answer {
         reply = reply.version(totals[0].version);
     }
-    Ok(reply.written(written.index, written.replayed))
+    Ok(reply.written(&written))
 }
 
-async fn receive(mut call: Call) -> ApiResult<Reply> {
-    let body = call.body().await?;
-    let written = call.write(parse::<StockReceipt>(&body)?.into_command(call.principal().public_name())?).await?;
+async fn receive(call: Call, JsonBody(given): JsonBody<StockReceipt>) -> ApiResult<Json<ReceiptView<'static>>> {
+    let written = call.write(given.into_command(call.principal().public_name())?).await?;
     let views = StockView::of_answer(&written.answer, written.index).ok_or_else(|| odd_answer(&written))?;
     let receipt = match views.as_slice() {
         lines @ [stock] => ReceiptView::Single { stock, lines },
         lines => ReceiptView::Several { lines, log_index: written.index },
     };
-    Ok(Reply::json(Success::Ok, &receipt).written(written.index, written.replayed))
+    Ok(Json::new(&receipt).written(&written))
 }

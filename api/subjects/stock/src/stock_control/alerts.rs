@@ -2,23 +2,19 @@
 
 use agora_api_base::{
     access::auth::Access,
-    documents::{self, DocumentView, FieldChanges, json_text, only_document, path_id},
-    endpoint::{Call, Endpoint, written_document},
-    request::{
-        body::{Nothing, parse_or_empty},
-        check::Check,
-        inputs::Omittable,
-    },
+    documents::{self, DocumentView, FieldChanges, only_document},
+    endpoint::{Call, Endpoint, NoBody},
+    request::{check::Check, inputs::Omittable},
     response::{
         page::PageView,
-        problem::{ApiResult, Success},
-        reply::Reply,
+        problem::ApiResult,
         schema::{about, of},
+        typed::Json,
     },
 };
 use agora_domain::{
     SkuId,
-    document::{DocumentOperation, ListKey},
+    document::{DocumentId, DocumentRequest, ListKey},
     id::PrefixedId,
     people::Permission,
     stock::{AlertAction, AlertSettings, AlertStatus, StockAlert},
@@ -39,8 +35,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::StockRead)
             .about("Lists the alerts of low, empty and refilled stock, newest first.")
             .reads(&["status", "sku_id", "limit", "cursor"])
-            .describes(parameter)
-            .returns::<PageView<DocumentView<StockAlert>>>(),
+            .describes(parameter),
         documents::read::<StockAlert>("/api/v2/stock/alerts/{stock_alert_id}", "getStockAlert")
             .needs(Permission::StockRead)
             .about("Returns a stock alert."),
@@ -51,9 +46,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             acknowledge,
         )
         .needs(Permission::StockWrite)
-        .about("Records who has seen an open alert. Any other alert is returned unchanged.")
-        .optional_body::<Nothing>()
-        .returns::<DocumentView<StockAlert>>(),
+        .about("Records who has seen an open alert. Any other alert is returned unchanged."),
         only_document::read::<AlertSettings>(SETTINGS, "getAlertSettings")
             .needs(Permission::StockRead)
             .about("Returns the shop's threshold for stock alerts."),
@@ -67,13 +60,13 @@ fn parameter(name: &str) -> Option<Value> {
     (name == "status").then(|| about(of("StockAlertStatus"), "Selects by status."))
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
+async fn list(call: Call) -> ApiResult<Json<PageView<DocumentView<StockAlert>>>> {
     let query = call.query()?;
     let named = |name: &str| serde_json::from_value::<AlertStatus>(name.into()).ok();
     let status = query.read_given("status", "OPEN, ACKNOWLEDGED or CLOSED", named)?;
     let sku = query.read_given("sku_id", "a SKU id such as sku_01…", |text| SkuId::parse_prefixed(text).ok())?;
     let key = sku.map(StockAlert::of).or(status.map(AlertStatus::list)).unwrap_or(ListKey::ALL);
-    documents::sorted_page::<StockAlert, _>(&call, key, true, |_, document| {
+    documents::sorted_page_of::<StockAlert, _>(&call, key, true, |_, document| {
         let alert: StockAlert = document.read()?;
         let is_selected = status.is_none_or(|status| status == alert.status);
         Ok(is_selected.then(|| DocumentView::with(alert, document, document.index)))
@@ -81,12 +74,9 @@ async fn list(call: Call) -> ApiResult<Reply> {
     .await
 }
 
-async fn acknowledge(mut call: Call) -> ApiResult<Reply> {
-    let id = path_id::<StockAlert>(&call)?;
-    parse_or_empty::<Nothing>(&call.body().await?)?;
+async fn acknowledge(call: Call, id: DocumentId<StockAlert>, _: NoBody) -> ApiResult<Json<DocumentView<StockAlert>>> {
     let action = AlertAction::Acknowledge { by: call.principal().public_name() };
-    let written = documents::change(&call, id, None, DocumentOperation::Perform(json_text(&action))).await?;
-    documents::show_written::<StockAlert>(&written, written_document(&written)?, Success::Ok)
+    documents::shown(&call.write(DocumentRequest::perform::<StockAlert>(id.uid(), &action)).await?)
 }
 
 #[derive(Default, Deserialize, JsonSchema)]

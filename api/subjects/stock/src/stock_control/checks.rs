@@ -3,23 +3,19 @@
 use agora_actors::Consistency;
 use agora_api_base::{
     access::auth::Access,
-    documents::{self, DocumentView, json_text, path_id},
-    endpoint::{Call, Endpoint, written_document},
-    request::{
-        body::{Nothing, parse, parse_or_empty},
-        check::Check,
-        inputs::FreeText,
-    },
+    documents::{self, DocumentView, path_id},
+    endpoint::{Call, Endpoint, JsonBody, NoBody},
+    request::{check::Check, inputs::FreeText},
     response::{
         page::PageView,
-        problem::{ApiResult, Success},
-        reply::Reply,
+        problem::ApiResult,
+        typed::{Accepted, Json},
     },
     shared::approvals::{approval_rules, own_approval},
 };
 use agora_domain::{
     Command,
-    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
+    document::{DocumentId, DocumentRequest, ListKey},
     id::PrefixedId,
     people::Permission,
     stock::{CheckAction, StockCheck},
@@ -34,14 +30,11 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::write(Method::POST, PATH, "startStockCheck", start)
             .needs(Permission::StockWrite)
-            .about("Starts to compare the stock with its movements, and with orders, reservations and transfers.")
-            .optional_body::<Nothing>()
-            .starts::<DocumentView<StockCheck>>(),
+            .about("Starts to compare the stock with its movements, and with orders, reservations and transfers."),
         Endpoint::get(PATH, Access::Shop, "listStockChecks", list)
             .needs(Permission::StockRead)
             .about("Lists stock checks, newest first.")
-            .reads(&["limit", "cursor"])
-            .returns::<PageView<DocumentView<StockCheck>>>(),
+            .reads(&["limit", "cursor"]),
         documents::read::<StockCheck>("/api/v2/stock/checks/{stock_check_id}", "getStockCheck")
             .needs(Permission::StockRead)
             .about("Returns a stock check with its differences."),
@@ -52,9 +45,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             request_repair,
         )
         .needs(Permission::StockWrite)
-        .about("Requests the correction of the repairable differences. Another person must approve it.")
-        .body::<NewStockRepair>()
-        .returns::<DocumentView<StockCheck>>(),
+        .about("Requests the correction of the repairable differences. Another person must approve it."),
         Endpoint::write(
             Method::POST,
             "/api/v2/stock/checks/{stock_check_id}/repair/approve",
@@ -62,25 +53,18 @@ pub fn endpoints() -> Vec<Endpoint> {
             approve_repair,
         )
         .needs(Permission::StockWrite)
-        .about("Approves a repair that another person has requested, and corrects the stock.")
-        .optional_body::<Nothing>()
-        .returns::<DocumentView<StockCheck>>(),
+        .about("Approves a repair that another person has requested, and corrects the stock."),
     ]
 }
 
-async fn start(mut call: Call) -> ApiResult<Reply> {
-    parse_or_empty::<Nothing>(&call.body().await?)?;
+async fn start(call: Call, _: NoBody) -> ApiResult<Accepted<DocumentView<StockCheck>>> {
     let check = StockCheck { started_by: call.principal().public_name(), ..StockCheck::default() };
-    let operation = DocumentOperation::Create(json_text(&check));
-    let request = DocumentRequest { kind: StockCheck::KIND.number, id: None, if_version: None, operation };
-    let written = call.write(Command::Document(request)).await?;
-    let document = written_document(&written)?;
-    let location = format!("{PATH}/{}", DocumentId::<StockCheck>::from(document.id));
-    Ok(documents::show_written::<StockCheck>(&written, document, Success::Accepted)?.at(location))
+    let written = call.write(DocumentRequest::create(&check)).await?;
+    Ok(documents::shown(&written)?.at(documents::location::<StockCheck>(&written, PATH)?))
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
-    documents::sorted_page::<StockCheck, _>(&call, ListKey::ALL, true, |_, document| {
+async fn list(call: Call) -> ApiResult<Json<PageView<DocumentView<StockCheck>>>> {
+    documents::sorted_page_of::<StockCheck, _>(&call, ListKey::ALL, true, |_, document| {
         DocumentView::<StockCheck>::new(document, document.index).map(Some)
     })
     .await
@@ -94,19 +78,26 @@ struct NewStockRepair {
     note: FreeText,
 }
 
-async fn request_repair(mut call: Call) -> ApiResult<Reply> {
-    let NewStockRepair { note } = parse(&call.body().await?)?;
+async fn request_repair(
+    call: Call,
+    JsonBody(given): JsonBody<NewStockRepair>,
+) -> ApiResult<Json<DocumentView<StockCheck>>> {
     let mut check = Check::default();
-    if note.0.trim().is_empty() {
+    if given.note.0.trim().is_empty() {
         check.wrong("/note", "REQUIRED", "must explain the difference");
     }
-    let note = check.read("/note", note);
-    perform(&call, CheckAction::RequestRepair { by: call.principal().public_name(), note: check.done(note)? }).await
+    let note = check.read("/note", given.note);
+    let action = CheckAction::RequestRepair { by: call.principal().public_name(), note: check.done(note)? };
+    let id = path_id::<StockCheck>(&call)?;
+    documents::shown(&call.write(DocumentRequest::perform::<StockCheck>(id.uid(), &action)).await?)
 }
 
-async fn approve_repair(mut call: Call) -> ApiResult<Reply> {
-    let (id, by) = (path_id::<StockCheck>(&call)?, call.principal().public_name());
-    parse_or_empty::<Nothing>(&call.body().await?)?;
+async fn approve_repair(
+    call: Call,
+    id: DocumentId<StockCheck>,
+    _: NoBody,
+) -> ApiResult<Json<DocumentView<StockCheck>>> {
+    let by = call.principal().public_name();
     let view = call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?;
     let (check, may_approve_own) =
         (view.content::<StockCheck>(id.uid()), approval_rules(&call, &view)?.may_approve_own());
@@ -116,21 +107,9 @@ async fn approve_repair(mut call: Call) -> ApiResult<Reply> {
     }
     // The fingerprint does not depend on the settings.
     let request = |may_approve_own| {
-        let operation =
-            DocumentOperation::Perform(json_text(&CheckAction::ApproveRepair { by: by.clone(), may_approve_own }));
-        Command::Document(DocumentRequest {
-            kind: StockCheck::KIND.number,
-            id: Some(id.uid()),
-            if_version: None,
-            operation,
-        })
+        let action = CheckAction::ApproveRepair { by: by.clone(), may_approve_own };
+        Command::Document(DocumentRequest::perform::<StockCheck>(id.uid(), &action))
     };
     let written = call.write_under(call.key(&request(false))?, request(may_approve_own)).await?;
-    documents::show_written::<StockCheck>(&written, written_document(&written)?, Success::Ok)
-}
-
-async fn perform(call: &Call, action: CheckAction) -> ApiResult<Reply> {
-    let operation = DocumentOperation::Perform(json_text(&action));
-    let written = documents::change(call, path_id::<StockCheck>(call)?, None, operation).await?;
-    documents::show_written::<StockCheck>(&written, written_document(&written)?, Success::Ok)
+    documents::shown(&written)
 }

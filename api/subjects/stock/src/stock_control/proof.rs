@@ -6,13 +6,13 @@ use agora_api_base::{
     endpoint::{Call, Endpoint},
     request::headers::Reading,
     response::{
-        problem::{ApiResult, FieldError, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, FieldError, Problem},
         schema::{about, count},
         text::Text,
+        typed::Json,
     },
 };
-use agora_domain::{Change, Sku, SkuId, fact::Fact, id::PrefixedId, people::Permission};
+use agora_domain::{Change, ErrorText, Sku, SkuId, fact::Fact, id::PrefixedId, people::Permission};
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::Value;
@@ -26,8 +26,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::StockRead)
             .about("Shows that received + adjusted = shipped + damaged + in_transit + on_hand at a log index.")
             .reads(&["index"])
-            .describes(parameter)
-            .returns::<StockProof>(),
+            .describes(parameter),
     ]
 }
 
@@ -61,21 +60,20 @@ struct StockProof {
     conserved: bool,
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
-    let id: SkuId = call.id("sku_id")?;
+async fn read(call: Call, id: SkuId) -> ApiResult<Json<StockProof>> {
     let index = call.query()?.read_given("index", "a log index such as 120331", |text| text.parse().ok())?;
     let view = call.view(Reading::One).await?;
     let sku = view.sku(id)?.ok_or_else(|| Problem::not_found(SkuId::KIND, id.to_string()))?;
     let (latest, staleness) = (view.index(), view.staleness());
     let index = index.unwrap_or(latest);
     if index > latest {
-        return Err(invalid_index(format!("index must be at most {latest}, the latest one")));
+        return Err(invalid_index(ErrorText::new("index must be at most {max}, the latest one").with("max", latest)));
     }
     let proof = spawn_blocking(move || prove(&view, &sku, index)).await.map_err(Problem::storage)??;
-    Ok(Reply::json(Success::Ok, &proof).read(latest, staleness))
+    Ok(Json::new(&proof).read_at(latest, staleness))
 }
 
-fn invalid_index(message: String) -> Box<Problem> {
+fn invalid_index(message: ErrorText) -> Box<Problem> {
     Problem::invalid(FieldError::parameter("index", "OUT_OF_RANGE", message))
 }
 
@@ -86,10 +84,8 @@ fn prove(view: &ReadView, sku: &Sku, index: u64) -> ApiResult<StockProof> {
         let (page, last) = view.latest_of_sku(sku.id, index, before, PAGE_MAX)?;
         for later in &page.items {
             if undone == UNDONE_MAX {
-                let oldest = later.index;
-                return Err(invalid_index(format!(
-                    "index must be at least {oldest}, which is {UNDONE_MAX} movements ago"
-                )));
+                let message = ErrorText::new("index must be at least {min}, which is {count} movements ago");
+                return Err(invalid_index(message.with("min", later.index).with("count", UNDONE_MAX)));
             }
             proof.undo(&later.fact);
             undone += 1;

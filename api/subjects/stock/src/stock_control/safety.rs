@@ -3,19 +3,18 @@
 use agora_actors::Consistency;
 use agora_api_base::{
     access::auth::Access,
-    documents::{self, json_text},
-    endpoint::{Call, Endpoint, written_document},
+    documents::write_expected,
+    endpoint::{Call, Endpoint, JsonBody, written_document},
     request::{
-        body::parse,
         check::Check,
-        headers::{self, Reading},
+        headers::{Expected, Reading},
         inputs::{GivenId, Ranged},
     },
-    response::{problem::ApiResult, reply::Reply},
+    response::{problem::ApiResult, typed::Json},
 };
 use agora_domain::{
-    SkuId,
-    document::DocumentOperation,
+    ErrorText, SkuId,
+    document::DocumentRequest,
     people::Permission,
     sku::{LocationId, SKU_LOCATIONS_MAX},
     stock::{
@@ -39,32 +38,29 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get(PATH, Access::Shop, "getSafetyPolicy", read)
             .needs(Permission::StockRead)
-            .about("Returns the safety stock of a SKU and its inputs. Before the first change, the version is 0.")
-            .returns::<SkuDocumentView<SafetyPolicy>>(),
+            .about("Returns the safety stock of a SKU and its inputs. Before the first change, the version is 0."),
         Endpoint::write(Method::PUT, PATH, "replaceSafetyPolicy", put)
             .needs(Permission::StockWrite)
-            .about("Sets a fixed or calculated safety stock, and the SKU's own threshold for alerts.")
-            .versioned()
-            .body::<NewSafetyPolicy>()
-            .returns::<SkuDocumentView<SafetyPolicy>>(),
+            .about("Sets a fixed or calculated safety stock, and the SKU's own threshold for alerts."),
     ]
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
+async fn read(call: Call) -> ApiResult<Json<SkuDocumentView<SafetyPolicy>>> {
     let view = call.view(Reading::One).await?;
     let sku = existing_sku(&call, &view)?;
     let document = view.document::<SafetyPolicy>(SafetyPolicy::id_of(sku).into())?;
-    Ok(show(document.as_ref(), SafetyPolicy::none(sku))?.read(view.index(), view.staleness()))
+    Ok(show(document.as_ref(), SafetyPolicy::none(sku))?.read(&view))
 }
 
-async fn put(mut call: Call) -> ApiResult<Reply> {
-    let expected = headers::if_match(&call.headers)?;
-    let body: NewSafetyPolicy = parse(&call.body().await?)?;
+async fn put(
+    call: Call,
+    expected: Expected,
+    JsonBody(body): JsonBody<NewSafetyPolicy>,
+) -> ApiResult<Json<SkuDocumentView<SafetyPolicy>>> {
     let sku = existing_sku(&call, &call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?)?;
-    let operation = DocumentOperation::Put(json_text(&body.into_policy(sku)?));
-    let written =
-        documents::change::<SafetyPolicy>(&call, SafetyPolicy::id_of(sku).into(), Some(&expected), operation).await?;
-    Ok(show(Some(written_document(&written)?), SafetyPolicy::none(sku))?.written(written.index, written.replayed))
+    let request = DocumentRequest::put(SafetyPolicy::id_of(sku), &body.into_policy(sku)?);
+    let written = write_expected(&call, None, request, Some(&expected)).await?;
+    Ok(show(Some(written_document(&written)?), SafetyPolicy::none(sku))?.written(&written))
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -114,7 +110,8 @@ impl NewSafetyPolicy {
             ("quantity_max", self.quantity_max.is_some(), SafetyMode::Dynamic),
         ] {
             if is_given && mode != self.mode {
-                check.wrong(format_args!("/{name}"), "INVALID", format_args!("is only for the mode {}", json!(mode)));
+                let message = ErrorText::new("is only for the mode {mode}").with("mode", json!(mode));
+                check.wrong(format_args!("/{name}"), "INVALID", message);
             }
         }
     }
@@ -125,11 +122,8 @@ impl NewSafetyPolicy {
             Vec::from_iter(at_default.map(|quantity| SafetyLevel { location_id: LocationId::DEFAULT, quantity }));
         let given = self.locations.unwrap_or_default();
         if given.len() > SKU_LOCATIONS_MAX {
-            check.wrong(
-                "/locations",
-                "TOO_MANY",
-                format_args!("must have at most {SKU_LOCATIONS_MAX}, has {}", given.len()),
-            );
+            let message = ErrorText::new("must have at most {max}, has {count}");
+            check.wrong("/locations", "TOO_MANY", message.with("max", SKU_LOCATIONS_MAX).with("count", given.len()));
             return levels;
         }
         for (row, level) in given.into_iter().enumerate() {
@@ -148,7 +142,7 @@ impl NewSafetyPolicy {
     fn dynamic(self, policy: SafetyPolicy, check: &mut Check) -> SafetyPolicy {
         if self.service_level.as_ref().and_then(service_factor).is_none() {
             let levels = SERVICE_LEVELS.map(|(level, _)| level).join(", ");
-            check.wrong("/service_level", "INVALID", format_args!("must be one of {levels}"));
+            check.wrong("/service_level", "INVALID", ErrorText::new("must be one of {values}").with("values", levels));
         }
         if self.lead_time_days.is_none() {
             check.wrong("/lead_time_days", "REQUIRED", "is required");

@@ -9,7 +9,7 @@ use agora_api_base::{
     shared::items::GivenItems,
 };
 use agora_domain::{
-    SkuId,
+    ErrorText, SkuId,
     command::CODE_CHARS_MAX,
     order::LINES_MAX,
     sku::LocationId,
@@ -111,7 +111,8 @@ impl TransferReceipt {
 fn arrived_units(check: &mut Check, lines: Vec<ArrivedLine>) -> Vec<TransferredUnits> {
     let count = lines.len();
     if count > LINES_MAX {
-        check.wrong("/lines", "TOO_MANY", format_args!("must have at most {LINES_MAX} lines, has {count}"));
+        let message = ErrorText::new("must have at most {max} lines, has {count}");
+        check.wrong("/lines", "TOO_MANY", message.with("max", LINES_MAX).with("count", count));
         return Vec::new();
     }
     let read = |(row, line): (usize, ArrivedLine)| {

@@ -6,18 +6,14 @@ mod bodies;
 use agora_actors::{Consistency, Written};
 use agora_api_base::{
     access::auth::Access,
-    documents::{self, DocumentView, path_id, sorted_page},
-    endpoint::{Call, Endpoint, written_document},
-    request::{
-        body::{Nothing, parse, parse_or_empty},
-        headers::Reading,
-        parameters,
-    },
+    documents::{self, DocumentView, path_id, sorted_page_of},
+    endpoint::{Call, Endpoint, JsonBody, NoBody, OptionalBody, written_document},
+    request::{headers::Reading, parameters},
     response::{
         page::PageView,
-        problem::{ApiResult, Code, Success},
-        reply::Reply,
+        problem::{ApiResult, Code},
         schema::one_of,
+        typed::{Created, Json, TypedReply},
     },
 };
 use agora_domain::{
@@ -40,35 +36,25 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::write(Method::POST, PATH, "createTransfer", create)
             .needs(Permission::StockWrite)
-            .about("Reserves units for another location or, without a source, expects them from a supplier.")
-            .body::<TransferBody>()
-            .creates::<TransferView>(),
+            .about("Reserves units for another location or, without a source, expects them from a supplier."),
         Endpoint::get(PATH, Access::Shop, "listTransfers", list)
             .needs(Permission::StockRead)
             .about("Lists transfers, newest first.")
             .reads(&["status_in", "location_id", "sku_id", "overdue", "limit", "cursor"])
-            .describes(parameter)
-            .returns::<PageView<TransferView>>(),
+            .describes(parameter),
         Endpoint::get("/api/v2/stock/transfers/{transfer_id}", Access::Shop, "getTransfer", one)
             .needs(Permission::StockRead)
-            .about("Returns a transfer with its history.")
-            .returns::<TransferView>(),
+            .about("Returns a transfer with its history."),
         Endpoint::write(Method::POST, "/api/v2/stock/transfers/{transfer_id}/ship", "shipTransfer", ship)
             .needs(Permission::StockWrite)
-            .about("Records that the units have left the source. With `lines`, all other units are cancelled.")
-            .optional_body::<TransferDispatch>()
-            .returns::<TransferView>(),
+            .about("Records that the units have left the source. With `lines`, all other units are cancelled."),
         Endpoint::write(Method::POST, "/api/v2/stock/transfers/{transfer_id}/receive", "receiveTransfer", receive)
             .needs(Permission::StockWrite)
             .about("Records good, damaged and lost units. Without `lines`, all outstanding units are good.")
-            .optional_body::<TransferReceipt>()
-            .may_fail_with(&[Code::VersionMismatch])
-            .returns::<TransferView>(),
+            .may_fail_with(&[Code::VersionMismatch]),
         Endpoint::write(Method::POST, "/api/v2/stock/transfers/{transfer_id}/cancel", "cancelTransfer", cancel)
             .needs(Permission::StockWrite)
-            .about("Cancels a transfer that is not shipped, or the rest of a supplier's delivery.")
-            .optional_body::<Nothing>()
-            .returns::<TransferView>(),
+            .about("Cancels a transfer that is not shipped, or the rest of a supplier's delivery."),
     ]
 }
 
@@ -102,15 +88,15 @@ impl TransferView {
     }
 }
 
-async fn create(mut call: Call) -> ApiResult<Reply> {
-    let (new, advice) = parse::<TransferBody>(&call.body().await?)?.into_request(call.principal().public_name())?;
+async fn create(call: Call, JsonBody(given): JsonBody<TransferBody>) -> ApiResult<Created<TransferView>> {
+    let (new, advice) = given.into_request(call.principal().public_name())?;
     let command = Command::Transfer(TransferCommand::Create(Box::new(new)));
     let mut key = call.key(&command)?;
     if let Some(advice) = advice {
         let view = call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?;
         if let Some(document) = advice.later_transfer(&view)? {
             let id = DocumentId::<Transfer>::from(document.id);
-            return Ok(show(&document, Success::Created)?.written(document.index, true).at(format!("{PATH}/{id}")));
+            return Ok(show(&document)?.written_at(document.index, true).at(format!("{PATH}/{id}")));
         }
         // An outcome without a transfer is a rejection, whose cause may have passed.
         if view.outcome(advice.shared_key().hash)?.is_none() {
@@ -118,45 +104,41 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
         }
     }
     let written = call.write_under(key, command).await?;
-    let id = DocumentId::<Transfer>::from(written_document(&written)?.id);
-    Ok(show_written(&written, Success::Created)?.at(format!("{PATH}/{id}")))
+    Ok(show_written(&written)?.at(documents::location::<Transfer>(&written, PATH)?))
 }
 
-async fn ship(mut call: Call) -> ApiResult<Reply> {
-    let step = parse_or_empty::<TransferDispatch>(&call.body().await?)?.into_step()?;
-    take_step(&call, step, None).await
+async fn ship(call: Call, OptionalBody(given): OptionalBody<TransferDispatch>) -> ApiResult<Json<TransferView>> {
+    take_step(&call, given.into_step()?, None).await
 }
 
-async fn receive(mut call: Call) -> ApiResult<Reply> {
-    let (step, version) = parse_or_empty::<TransferReceipt>(&call.body().await?)?.into_step()?;
+async fn receive(call: Call, OptionalBody(given): OptionalBody<TransferReceipt>) -> ApiResult<Json<TransferView>> {
+    let (step, version) = given.into_step()?;
     take_step(&call, step, version).await
 }
 
-async fn cancel(mut call: Call) -> ApiResult<Reply> {
-    parse_or_empty::<Nothing>(&call.body().await?)?;
+async fn cancel(call: Call, _: NoBody) -> ApiResult<Json<TransferView>> {
     take_step(&call, TransferStep::Cancel, None).await
 }
 
-async fn take_step(call: &Call, step: TransferStep, if_version: Option<u64>) -> ApiResult<Reply> {
+async fn take_step(call: &Call, step: TransferStep, if_version: Option<u64>) -> ApiResult<Json<TransferView>> {
     let (transfer, by) = (path_id::<Transfer>(call)?.uid(), call.principal().public_name());
     let written = call.write(Command::Transfer(TransferCommand::Step { transfer, if_version, step, by })).await?;
-    show_written(&written, Success::Ok)
+    show_written(&written)
 }
 
-async fn one(call: Call) -> ApiResult<Reply> {
-    let id = path_id::<Transfer>(&call)?;
+async fn one(call: Call, id: DocumentId<Transfer>) -> ApiResult<Json<TransferView>> {
     let view = call.view(Reading::One).await?;
-    Ok(show(&documents::find(&view, id)?, Success::Ok)?.read(view.index(), view.staleness()))
+    Ok(show(&documents::find(&view, id)?)?.read(&view))
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
+async fn list(call: Call) -> ApiResult<Json<PageView<TransferView>>> {
     let query = call.query()?;
     let statuses = query.read_choices("status_in", &TransferStatus::ALL, TransferStatus::as_str)?;
     let sku = query.read_given("sku_id", "the id of a SKU", |text| SkuId::parse_prefixed(text).ok())?;
     let of_location = query.location()?.map_or(ListKey::ALL, Transfer::of_location);
     let only_overdue = query.read_switch("overdue", "transfers that should have arrived")?;
     let are_open = only_overdue || (!statuses.is_empty() && statuses.iter().all(|status| status.is_open()));
-    sorted_page::<Transfer, _>(&call, if are_open { Transfer::OPEN } else { of_location }, true, |_, document| {
+    sorted_page_of::<Transfer, _>(&call, if are_open { Transfer::OPEN } else { of_location }, true, |_, document| {
         let transfer: Transfer = document.read()?;
         let is_selected = document.keys.contains(&of_location)
             && (statuses.is_empty() || statuses.contains(&transfer.status))
@@ -167,11 +149,11 @@ async fn list(call: Call) -> ApiResult<Reply> {
     .await
 }
 
-fn show_written(written: &Written, success: Success) -> ApiResult<Reply> {
-    Ok(show(written_document(written)?, success)?.written(written.index, written.replayed))
+fn show_written<const STATUS: u16>(written: &Written) -> ApiResult<TypedReply<TransferView, STATUS>> {
+    Ok(show(written_document(written)?)?.written(written))
 }
 
-fn show(document: &Document, success: Success) -> ApiResult<Reply> {
+fn show<const STATUS: u16>(document: &Document) -> ApiResult<TypedReply<TransferView, STATUS>> {
     let view = TransferView::new(document.read()?, document);
-    Ok(Reply::json(success, &view).version(document.version))
+    Ok(TypedReply::new(&view).version(document.version))
 }
