@@ -6,12 +6,8 @@
 //! separately.
 
 use agora_api_base::{
-    endpoint::{Call, Endpoint},
-    request::body::parse,
-    response::{
-        problem::{ApiResult, Success},
-        reply::Reply,
-    },
+    endpoint::{Call, Endpoint, JsonBody},
+    response::{problem::ApiResult, typed::Json},
 };
 use agora_domain::people::Permission;
 use http::Method;
@@ -30,9 +26,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about(
                 "Corrects the addresses of a member, even if there is no leader. `http` is unchanged if it is missing.",
             )
-            .describes(member_parameter)
-            .body::<NewMemberAddress>()
-            .returns::<MemberAddress>(),
+            .describes(member_parameter),
     ]
 }
 
@@ -63,9 +57,9 @@ pub struct MemberAddress {
     pub leader: Option<u64>,
 }
 
-async fn correct(mut call: Call) -> ApiResult<Reply> {
+async fn correct(call: Call, body: ApiResult<JsonBody<NewMemberAddress>>) -> ApiResult<Json<MemberAddress>> {
     let id = node_of(&call)?;
-    let NewMemberAddress { peer, http } = parse(&call.body().await?)?;
+    let JsonBody(NewMemberAddress { peer, http }) = body?;
     // If the HTTP address is missing, the peer address is checked twice, so that there are no
     // additional errors.
     let checked =
@@ -77,5 +71,5 @@ async fn correct(mut call: Call) -> ApiResult<Reply> {
     let status = cluster.status();
     let member = status.members.into_iter().find(|member| member.id == id);
     let (peer, http) = member.map(|member| (member.peer_addr, member.http_addr)).unwrap_or_default();
-    Ok(Reply::json(Success::Ok, &MemberAddress { id, peer, http, replicated, leader: status.leader }))
+    Ok(Json::new(&MemberAddress { id, peer, http, replicated, leader: status.leader }))
 }

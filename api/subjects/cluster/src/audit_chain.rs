@@ -6,14 +6,13 @@ use std::time::Duration;
 use agora_actors::{JobResult, read::ChainReport};
 use agora_api_base::{
     config::ApiConfig,
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, NoBody},
     parts::Part,
     prometheus::MetricsPage,
-    request::body::{Nothing, parse_or_empty},
     response::{
-        problem::{ApiResult, Success},
-        reply::Reply,
+        problem::ApiResult,
         time::{ShopZone, Time},
+        typed::Json,
     },
     shared::settings::settings_in,
     state::ApiState,
@@ -47,9 +46,7 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::act(Method::POST, "/api/v2/cluster/audit-chain/verify", "verifyAuditChain", verify)
             .needs(Permission::ClusterWrite)
-            .about("Reads the whole audit chain of this node, and names the first entry that was changed.")
-            .optional_body::<Nothing>()
-            .returns::<AuditChainCheck>(),
+            .about("Reads the whole audit chain of this node, and names the first entry that was changed."),
     ]
 }
 
@@ -102,10 +99,9 @@ impl AuditChainCheck {
     }
 }
 
-async fn verify(mut call: Call) -> ApiResult<Reply> {
-    parse_or_empty::<Nothing>(&call.body().await?)?;
+async fn verify(call: Call, _: NoBody) -> ApiResult<Json<AuditChainCheck>> {
     let (report, index) = verify_own(&call.api).await?;
-    Ok(Reply::json(Success::Ok, &AuditChainCheck::new(&report, index)))
+    Ok(Json::new(&AuditChainCheck::new(&report, index)))
 }
 
 async fn verify_own(api: &ApiState) -> ApiResult<(ChainReport, u64)> {

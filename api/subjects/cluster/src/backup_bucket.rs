@@ -5,16 +5,19 @@
 use agora_api_base::{
     access::auth::Access,
     config::BackupPlace,
-    endpoint::{Call, Endpoint},
-    request::{body::parse, check::Check},
+    endpoint::{Call, Endpoint, JsonBody},
+    request::check::Check,
     response::{
-        problem::{ApiResult, Code, FieldError, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, FieldError, Problem},
+        typed::Json,
     },
 };
 use agora_backup::{BucketStore, S3Settings, new_backup_key};
 use agora_connectors::TargetRules;
-use agora_domain::bucket::{BucketAddressing, BucketTarget};
+use agora_domain::{
+    ErrorText,
+    bucket::{BucketAddressing, BucketTarget},
+};
 use http::Method;
 use reqwest::Url;
 use schemars::JsonSchema;
@@ -33,9 +36,7 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::act(Method::PUT, "/api/v2/cluster/backup-bucket", "setBackupBucket", connect)
             .requires(Access::Staff)
-            .about("Tries a bucket, and moves the backups of all nodes there. Only for an owner who has signed in.")
-            .body::<BackupBucket>()
-            .returns::<ConnectedBucket>(),
+            .about("Tries a bucket, and moves the backups of all nodes there. Only for an owner who has signed in."),
     ]
 }
 
@@ -97,13 +98,14 @@ impl BackupBucket {
     }
 }
 
-async fn connect(mut call: Call) -> ApiResult<Reply> {
+async fn connect(call: Call, body: ApiResult<JsonBody<BackupBucket>>) -> ApiResult<Json<ConnectedBucket>> {
     if !call.requester().is_owner() {
         let detail = "only an owner who has signed in connects a bucket; on a host, run `agora config set`";
         return Err(Problem::new(Code::Forbidden, detail));
     }
 
-    let (target, secret) = parse::<BackupBucket>(&call.body().await?)?.checked()?;
+    let JsonBody(given) = body?;
+    let (target, secret) = given.checked()?;
     let present = backups_in_force(&call.api);
     let mut changes = changes_for(&target, &secret);
 
@@ -131,7 +133,7 @@ async fn connect(mut call: Call) -> ApiResult<Reply> {
         changes.remove("backup.key");
     }
     shared_settings::change(&call, &changes).await?;
-    Ok(Reply::json(Success::Ok, &ConnectedBucket { has_new_key: changes.contains_key("backup.key") }))
+    Ok(Json::new(&ConnectedBucket { has_new_key: changes.contains_key("backup.key") }))
 }
 
 fn changes_for(target: &BucketTarget, secret: &str) -> SharedChanges {
@@ -151,7 +153,7 @@ fn changes_for(target: &BucketTarget, secret: &str) -> SharedChanges {
 }
 
 /// Each direct connection is checked again. This check also covers the proxy, and says what to do.
-async fn check_address(settings: &S3Settings) -> Result<(), String> {
+async fn check_address(settings: &S3Settings) -> Result<(), ErrorText> {
     let Some((rules, endpoint)) = settings.guard.zip(settings.request_endpoint()) else { return Ok(()) };
     let lenient = TargetRules { private_networks: true, ..rules };
     let url = lenient.check_url(&endpoint)?;
@@ -164,7 +166,6 @@ async fn check_address(settings: &S3Settings) -> Result<(), String> {
         return Ok(());
     }
     lenient.addresses_of(host, 0).await?;
-    Err(format!(
-        "is in a private network: the operator can allow that with `agora config set {PRIVATE_NETWORKS}=allow`"
-    ))
+    Err(ErrorText::new("is in a private network: the operator can allow that with `agora config set {key}=allow`")
+        .with("key", PRIVATE_NETWORKS))
 }

@@ -22,17 +22,18 @@ use std::sync::Arc;
 
 use agora_api_base::{
     access::auth::Access,
-    endpoint::{Call, Endpoint},
-    request::body::{Nothing, parse_or_empty},
+    endpoint::{Call, Endpoint, NoBody, SentBody},
+    request::body::parse_or_empty,
     response::{
         download::download_file,
-        problem::{ApiResult, Code, FieldError, Problem, Success},
+        problem::{ApiResult, Code, FieldError, Problem},
         reply::Reply,
         schema::{about, boolean, string},
+        typed::{Created, Json},
     },
 };
 use agora_backup::{ArchiveError, BackupCause, BackupLoss, BackupSource, ListedBackup};
-use agora_domain::{people::Permission, time::Timestamp};
+use agora_domain::{ErrorText, people::Permission, time::Timestamp};
 use agora_raft::BackupError;
 use agora_storage::backup::{BACKUPS_MAX, Backup, BackupDirectory, BackupTarget};
 use http::Method;
@@ -55,44 +56,40 @@ pub fn endpoints() -> Vec<Endpoint> {
     let own = vec![
         Endpoint::get("/api/v2/cluster/backups", Access::Admin, "listBackups", backups)
             .needs(Permission::ClusterRead)
-            .about("Lists the backups in the directory of this node and in the store of the cluster, newest last.")
-            .returns::<BackupList>(),
-        Endpoint::act(Method::POST, "/api/v2/cluster/backups", "createBackup", |call| audit::to_the_end(create(call)))
-            .needs(Permission::ClusterWrite)
-            .about("Creates a backup of the whole shop, then deletes the oldest requested backups beyond `keep`.")
-            .body::<NewBackup>()
-            .may_fail_with(&[Code::BackupRefused])
-            .creates::<BackupView>(),
+            .about("Lists the backups in the directory of this node and in the store of the cluster, newest last."),
+        Endpoint::act(
+            Method::POST,
+            "/api/v2/cluster/backups",
+            "createBackup",
+            |call: Call, sent: SentBody<NewBackup>| audit::to_the_end(create(call, sent)),
+        )
+        .needs(Permission::ClusterWrite)
+        .about("Creates a backup of the whole shop, then deletes the oldest requested backups beyond `keep`.")
+        .may_fail_with(&[Code::BackupRefused]),
         Endpoint::act(Method::POST, "/api/v2/cluster/backups/{name}/verify", "verifyBackup", verify)
             .needs(Permission::ClusterWrite)
             .about("Reads a whole backup and compares it with its digest.")
-            .describes(parameter)
-            .optional_body::<Nothing>()
-            .returns::<BackupCheck>(),
+            .describes(parameter),
         Endpoint::get("/api/v2/cluster/backups/{name}/download", Access::Admin, "downloadBackup", download)
             .needs(Permission::ClusterWrite)
             .about("Returns a backup with its pictures as one encrypted file.")
             .reads(&["ignore_feed_archive"])
             .describes(parameter)
             .may_fail_with(&[Code::BackupRefused]),
-        Endpoint::act(Method::DELETE, "/api/v2/cluster/backups/{name}", "deleteBackup", |call| {
+        Endpoint::act(Method::DELETE, "/api/v2/cluster/backups/{name}", "deleteBackup", |call: Call| {
             audit::to_the_end(delete(call))
         })
         .needs(Permission::ClusterWrite)
         .about("Deletes a backup.")
-        .describes(parameter)
-        .returns::<BackupList>(),
+        .describes(parameter),
         Endpoint::get("/api/v2/cluster/snapshots", Access::Admin, "listSnapshots", snapshots)
             .needs(Permission::ClusterRead)
             .about("Lists the backups with fewer fields than listBackups.")
-            .replaced_by("GET /api/v2/cluster/backups")
-            .returns::<SnapshotList>(),
+            .replaced_by("GET /api/v2/cluster/backups"),
         Endpoint::act(Method::POST, "/api/v2/cluster/snapshots", "createSnapshot", create_snapshot)
             .needs(Permission::ClusterWrite)
             .about("Creates a backup of the whole shop, like createBackup.")
-            .replaced_by("POST /api/v2/cluster/backups")
-            .optional_body::<Nothing>()
-            .creates::<SnapshotView>(),
+            .replaced_by("POST /api/v2/cluster/backups"),
     ];
     [own, status::endpoints()].concat()
 }
@@ -290,32 +287,32 @@ async fn made(call: &Call, keep: Option<usize>) -> ApiResult<(ListedBackup, Vec<
     .await
 }
 
-async fn backups(call: Call) -> ApiResult<Reply> {
+async fn backups(call: Call) -> ApiResult<Json<BackupList>> {
     let mut backups = listed(&call).await?;
     let inventory = state::last_inventory(&call.api).found;
     for incomplete in backups.iter_mut().filter(|one| !inventory.is_whole(one)) {
         incomplete.backup.header = Err(BackupLoss::Rows.to_string());
     }
-    Ok(Reply::sorted_json(&BackupList::of(&backups)))
+    Ok(Json::sorted(&BackupList::of(&backups)))
 }
 
-async fn create(mut call: Call) -> ApiResult<Reply> {
-    let NewBackup { keep } = parse_or_empty(&call.body().await?)?;
+async fn create(call: Call, sent: SentBody<NewBackup>) -> ApiResult<Created<BackupView>> {
+    let NewBackup { keep } = parse_or_empty(sent.bytes())?;
     let keep = match keep.map(usize::try_from) {
         None => None,
         Some(Ok(keep)) if (1..=BACKUPS_MAX).contains(&keep) => Some(keep),
         Some(_) => {
-            let message = format!("must be a whole number from 1 to {BACKUPS_MAX}");
+            let message =
+                ErrorText::new("must be a whole number from {min} to {max}").with("min", 1).with("max", BACKUPS_MAX);
             return Err(Problem::invalid(FieldError::body("/keep", "OUT_OF_RANGE", message)));
         }
     };
     let (backup, deleted) = made(&call, keep).await?;
     audit::record_deleted(&call, &deleted).await;
-    Ok(Reply::json(Success::Created, &BackupView { deleted: Some(deleted), ..BackupView::from(&backup) }))
+    Ok(Created::new(&BackupView { deleted: Some(deleted), ..BackupView::from(&backup) }))
 }
 
-async fn verify(mut call: Call) -> ApiResult<Reply> {
-    let Nothing {} = parse_or_empty(&call.body().await?)?;
+async fn verify(call: Call, _: NoBody) -> ApiResult<Json<BackupCheck>> {
     let name = call.param("name").to_owned();
     let wanted = name.clone();
     let found = match plain_target(&call) {
@@ -339,7 +336,7 @@ async fn verify(mut call: Call) -> ApiResult<Reply> {
         }
         Err(error) => return Err(problem(error)),
     };
-    Ok(Reply::sorted_json(&view))
+    Ok(Json::sorted(&view))
 }
 
 async fn download(call: Call) -> ApiResult<Reply> {
@@ -366,7 +363,7 @@ async fn download(call: Call) -> ApiResult<Reply> {
     .await
 }
 
-async fn delete(call: Call) -> ApiResult<Reply> {
+async fn delete(call: Call) -> ApiResult<Json<BackupList>> {
     let name = call.param("name").to_owned();
     match plain_target(&call) {
         Some(target) => {
@@ -378,17 +375,16 @@ async fn delete(call: Call) -> ApiResult<Reply> {
     backups(call).await
 }
 
-async fn snapshots(call: Call) -> ApiResult<Reply> {
+async fn snapshots(call: Call) -> ApiResult<Json<SnapshotList>> {
     let mut found: Vec<SnapshotView> = listed(&call).await?.iter().map(SnapshotView::from).collect();
     found.sort_by(|one, other| one.name.cmp(&other.name));
-    Ok(Reply::sorted_json(&SnapshotList { data: found }))
+    Ok(Json::sorted(&SnapshotList { data: found }))
 }
 
-async fn create_snapshot(mut call: Call) -> ApiResult<Reply> {
-    let Nothing {} = parse_or_empty(&call.body().await?)?;
+async fn create_snapshot(call: Call, _: NoBody) -> ApiResult<Created<SnapshotView>> {
     // Clients of this route expect that earlier snapshots are kept.
     let (backup, _) = made(&call, Some(usize::MAX)).await?;
-    Ok(Reply::json(Success::Created, &SnapshotView::from(&backup)))
+    Ok(Created::new(&SnapshotView::from(&backup)))
 }
 
 fn refused(call: &Call, error: BackupError) -> Box<Problem> {

@@ -9,16 +9,12 @@ use agora_actors::Member;
 use agora_api_base::{
     access::auth::Access,
     duties::{JOINING, READER, SPARE, STANDBY, VOTER, duty, known_roster},
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, JsonBody, NoBody, OptionalBody},
     kinds::{Awaited, JoinsAs, Roster},
-    request::{
-        body::{Nothing, parse, parse_or_empty},
-        check::Check,
-        fields::Whole,
-    },
+    request::{check::Check, fields::Whole},
     response::{
-        problem::{ApiResult, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Problem},
+        typed::Json,
     },
 };
 use agora_domain::people::Permission;
@@ -44,38 +40,28 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get("/api/v2/cluster/status", Access::Admin, "getClusterStatus", status)
             .packed()
             .needs(Permission::ClusterRead)
-            .about("Returns the status of the cluster, as far as this node knows.")
-            .returns::<ClusterStatus>(),
+            .about("Returns the status of the cluster, as far as this node knows."),
         Endpoint::get("/api/v2/cluster/members", Access::Admin, "listMembers", members)
             .needs(Permission::ClusterRead)
-            .about("Lists the members of the cluster.")
-            .returns::<MemberList>(),
+            .about("Lists the members of the cluster."),
         Endpoint::act(Method::POST, "/api/v2/cluster/members", "addMember", add)
             .needs(Permission::ClusterWrite)
-            .about("Adds a node as a learner. Its id must never have been used before.")
-            .body::<NewMember>()
-            .returns::<ClusterStatus>(),
+            .about("Adds a node as a learner. Its id must never have been used before."),
         Endpoint::get("/api/v2/cluster/members/{id}", Access::Admin, "getMember", member)
             .needs(Permission::ClusterRead)
             .about("Returns a member of the cluster.")
-            .describes(member_parameter)
-            .returns::<MemberView>(),
+            .describes(member_parameter),
         Endpoint::act(Method::DELETE, "/api/v2/cluster/members/{id}", "removeMember", remove)
             .needs(Permission::ClusterWrite)
             .about("Removes a node from the cluster. Rejected if the cluster would lose its quorum.")
-            .describes(member_parameter)
-            .returns::<ClusterStatus>(),
+            .describes(member_parameter),
         Endpoint::act(Method::POST, "/api/v2/cluster/members/{id}/promote", "promoteMember", promote)
             .needs(Permission::ClusterWrite)
             .about("Promotes a learner that has caught up to a voter, if it and the live voters reach each other.")
-            .describes(member_parameter)
-            .optional_body::<Nothing>()
-            .returns::<ClusterStatus>(),
+            .describes(member_parameter),
         Endpoint::act(Method::POST, "/api/v2/cluster/leader/transfer", "transferLeader", transfer)
             .needs(Permission::ClusterWrite)
-            .about("Transfers leadership to the given voter, or to the most suitable one.")
-            .optional_body::<LeaderTransfer>()
-            .returns::<ClusterStatus>(),
+            .about("Transfers leadership to the given voter, or to the most suitable one."),
     ]
 }
 
@@ -134,13 +120,13 @@ impl NewMember {
     pub fn checked(self) -> ApiResult<Self> {
         let mut check = Check::default();
         if self.id == 0 {
-            check.wrong(format_args!("/id"), "OUT_OF_RANGE", format_args!("node ids start at 1"));
+            check.wrong("/id", "OUT_OF_RANGE", "node ids start at 1");
         }
         for (at, text) in [("/peer", &self.peer_addr), ("/http", &self.http_addr)] {
             let port = text.rsplit_once(':').filter(|(host, _)| !host.is_empty()).map(|(_, port)| port.parse::<u16>());
             let is_plain = text.len() <= ADDRESS_CHARS_MAX && text.bytes().all(|byte| byte.is_ascii_graphic());
             if !is_plain || !matches!(port, Some(Ok(1..))) {
-                check.wrong(format_args!("{at}"), "INVALID", format_args!("must be host:port"));
+                check.wrong(at, "INVALID", "must be host:port");
             }
         }
         Ok(check.done(Some(self))?)
@@ -422,24 +408,24 @@ impl ClusterStatus {
     }
 }
 
-fn show(call: &Call) -> Reply {
+fn show(call: &Call) -> Json<ClusterStatus> {
     let status = call.api.status();
     let unlisted_proxy = call.api.limits.unlisted_proxy.address().map(|address| address.to_string());
     let (_, not_ready) = readiness(&call.api, &status);
     let view =
         ClusterStatus { not_ready, unlisted_proxy, ..ClusterStatus::new(&status, &known_roster(&call.api, &status)) };
-    Reply::json(Success::Ok, &view).read(status.applied, None)
+    Json::new(&view).read_at(status.applied, None)
 }
 
-async fn status(call: Call) -> ApiResult<Reply> {
+async fn status(call: Call) -> ApiResult<Json<ClusterStatus>> {
     Ok(show(&call))
 }
 
-async fn members(call: Call) -> ApiResult<Reply> {
+async fn members(call: Call) -> ApiResult<Json<MemberList>> {
     let status = call.api.status();
     let roster = known_roster(&call.api, &status);
     let members = status.members.iter().map(|member| MemberView::new(member, &status, &roster)).collect();
-    Ok(Reply::json(Success::Ok, &MemberList { leader: status.leader, members }))
+    Ok(Json::new(&MemberList { leader: status.leader, members }))
 }
 
 pub(crate) fn node_of(call: &Call) -> ApiResult<u64> {
@@ -449,17 +435,16 @@ pub(crate) fn node_of(call: &Call) -> ApiResult<u64> {
     id.ok_or_else(|| Problem::not_found("member", text.chars().take(80).collect::<String>()))
 }
 
-async fn member(call: Call) -> ApiResult<Reply> {
+async fn member(call: Call) -> ApiResult<Json<MemberView>> {
     let id = node_of(&call)?;
     let status = call.api.status();
     let member = status.members.iter().find(|member| member.id == id);
     let member = member.ok_or_else(|| Problem::not_found("member", id.to_string()))?;
-    Ok(Reply::json(Success::Ok, &MemberView::new(member, &status, &known_roster(&call.api, &status))))
+    Ok(Json::new(&MemberView::new(member, &status, &known_roster(&call.api, &status))))
 }
 
-async fn add(mut call: Call) -> ApiResult<Reply> {
-    let body = call.body().await?;
-    let NewMember { id, peer_addr, http_addr, joins_as } = parse::<NewMember>(&body)?.checked()?;
+async fn add(call: Call, JsonBody(given): JsonBody<NewMember>) -> ApiResult<Json<ClusterStatus>> {
+    let NewMember { id, peer_addr, http_addr, joins_as } = given.checked()?;
     if let Some(joins_as) = joins_as {
         let new = Enrolment { ticket: format!("node {id}"), id: Some(id), peer_addr, http_addr, joins_as };
         roster::enrol(&call.api, &new).await?;
@@ -470,23 +455,22 @@ async fn add(mut call: Call) -> ApiResult<Reply> {
     Ok(show(&call))
 }
 
-async fn promote(mut call: Call) -> ApiResult<Reply> {
+async fn promote(call: Call, body: ApiResult<NoBody>) -> ApiResult<Json<ClusterStatus>> {
     let id = node_of(&call)?;
-    let Nothing {} = parse_or_empty(&call.body().await?)?;
+    body?;
     roster::check_may_vote(&call.api, id).await?;
     call.api.shop.cluster().promote(id).await.map_err(refused)?;
     Ok(show(&call))
 }
 
-async fn remove(call: Call) -> ApiResult<Reply> {
+async fn remove(call: Call) -> ApiResult<Json<ClusterStatus>> {
     let id = node_of(&call)?;
     agora_api_pictures::check_removable(&call.api, id).await?;
     call.api.shop.cluster().remove(id).await.map_err(refused)?;
     Ok(show(&call))
 }
 
-async fn transfer(mut call: Call) -> ApiResult<Reply> {
-    let LeaderTransfer { to } = parse_or_empty(&call.body().await?)?;
-    call.api.shop.cluster().transfer_leader(to).await.map_err(refused)?;
+async fn transfer(call: Call, OptionalBody(given): OptionalBody<LeaderTransfer>) -> ApiResult<Json<ClusterStatus>> {
+    call.api.shop.cluster().transfer_leader(given.to).await.map_err(refused)?;
     Ok(show(&call))
 }

@@ -16,8 +16,8 @@ use agora_api_base::{
     parts::Part,
     request::parameters,
     response::{
-        problem::{ApiResult, Code, Details, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Details, Problem},
+        typed::Json,
     },
     state::ApiState,
 };
@@ -54,17 +54,13 @@ pub fn withdraw_readiness(api: &ApiState) -> bool {
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        Endpoint::get("/livez", Access::Open, "livez", live)
-            .about("Returns 200 while the process is running.")
-            .returns::<Alive>(),
+        Endpoint::get("/livez", Access::Open, "livez", live).about("Returns 200 while the process is running."),
         Endpoint::get("/readyz", Access::Open, "readyz", ready)
-            .about("Returns 200 if the node can serve requests, otherwise 503 with the reasons.")
-            .returns::<Alive>(),
+            .about("Returns 200 if the node can serve requests, otherwise 503 with the reasons."),
         Endpoint::get("/healthz", Access::Open, "healthz", health)
             .about("Returns the state of the node in detail, always with status 200.")
             .reads(&["verbose"])
-            .describes(parameter)
-            .returns::<Healthz>(),
+            .describes(parameter),
     ]
 }
 
@@ -79,15 +75,15 @@ struct Alive {
     status: &'static str,
 }
 
-async fn live(_call: Call) -> ApiResult<Reply> {
-    Ok(Reply::json(Success::Ok, &Alive { status: "ok" }))
+async fn live(_call: Call) -> ApiResult<Json<Alive>> {
+    Ok(Json::new(&Alive { status: "ok" }))
 }
 
-async fn ready(call: Call) -> ApiResult<Reply> {
+async fn ready(call: Call) -> ApiResult<Json<Alive>> {
     let (code, reasons) = readiness(&call.api, &call.api.status());
     if reasons.is_empty() {
         *call.api.part::<StopNotice>().last_ready.lock() = Some(Instant::now());
-        return Ok(Reply::json(Success::Ok, &Alive { status: "ready" }));
+        return Ok(Json::new(&Alive { status: "ready" }));
     }
     let problem = Problem::new(code, format!("not ready: {}", reasons.join(", ")));
     Err(problem.with(Details::Reasons { reasons }).after(Duration::from_secs(1)))
@@ -230,7 +226,7 @@ struct VerboseHealth {
     quorum_age_ms: Option<u64>,
 }
 
-async fn health(call: Call) -> ApiResult<Reply> {
+async fn health(call: Call) -> ApiResult<Json<Healthz>> {
     let status = call.api.status();
     let (_, mut reasons) = readiness(&call.api, &status);
     if status.disks.is_guarded {
@@ -254,7 +250,7 @@ async fn health(call: Call) -> ApiResult<Reply> {
         reasons,
         verbose,
     };
-    Ok(Reply::json(Success::Ok, &body))
+    Ok(Json::new(&body))
 }
 
 #[cfg(test)]

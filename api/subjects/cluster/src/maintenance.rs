@@ -4,24 +4,23 @@ use std::collections::BTreeMap;
 
 use agora_api_base::{
     access::auth::Access,
-    documents::{json_text, write_unkeyed},
-    endpoint::{Call, Endpoint, maintenance::PublicWindow, written_document},
+    endpoint::{Call, Endpoint, JsonBody, maintenance::PublicWindow, written_document},
     prometheus::MetricsPage,
     request::{
-        body::parse,
         check::Check,
         headers::Reading,
         inputs::{GivenSpan, GivenTime, Label},
         parameters::like,
     },
     response::{
-        problem::{ApiResult, Code, FieldError, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, FieldError, Problem},
+        typed::Json,
     },
     state::ApiState,
 };
 use agora_domain::{
-    document::{DocumentBody, DocumentOperation},
+    ErrorText,
+    document::{DocumentBody, DocumentRequest},
     form,
     people::Permission,
     shop::{MaintenanceAction, MaintenancePlan, MaintenanceWindow, ShopLanguage},
@@ -40,8 +39,7 @@ const DURATION_MS_MAX: u64 = 7 * 24 * 3_600_000;
 pub fn endpoints() -> Vec<Endpoint> {
     let writes = [
         Endpoint::act(Method::PUT, ONE, "setMaintenance", set)
-            .about("Begins or plans maintenance, or changes the window with this name.")
-            .body::<NewMaintenanceWindow>(),
+            .about("Begins or plans maintenance, or changes the window with this name."),
         Endpoint::act(Method::DELETE, ONE, "endMaintenance", end).about("Ends a window, or cancels a planned one."),
     ];
     let writes = writes.map(|write| {
@@ -51,16 +49,13 @@ pub fn endpoints() -> Vec<Endpoint> {
             .or_needs(&[Permission::SettingsWrite])
             .describes(|_| Some(like("new-disks", "A name of your choice: up to 40 letters, digits, `-` and `_`.")))
             .may_fail_with(&[Code::NotFound, Code::LimitExceeded])
-            .returns::<ListedWindows>()
     });
     let reads = [
         Endpoint::get("/api/v2/cluster/maintenance", Access::Admin, "getMaintenancePlan", read)
             .needs(Permission::ClusterRead)
-            .about("Returns the past, active and planned maintenance windows.")
-            .returns::<ListedWindows>(),
+            .about("Returns the past, active and planned maintenance windows."),
         Endpoint::get("/api/v2/storefront/maintenance", Access::Public, "getMaintenanceNotices", notices)
-            .about("Returns the active and planned maintenance as this node knows it, also without a quorum.")
-            .returns::<MaintenanceNotices>(),
+            .about("Returns the active and planned maintenance as this node knows it, also without a quorum."),
     ];
     reads.into_iter().chain(writes).collect()
 }
@@ -125,7 +120,8 @@ impl NewMaintenanceWindow {
     fn checked(self, name: &str, now: Timestamp, known: &[ShopLanguage]) -> ApiResult<MaintenanceWindow> {
         let is_plain = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte));
         if !is_plain || name.len() > NAME_BYTES_MAX {
-            let message = format!("must have at most {NAME_BYTES_MAX} characters of A-Z a-z 0-9 - _");
+            let message =
+                ErrorText::new("must have at most {max} characters of A-Z a-z 0-9 - _").with("max", NAME_BYTES_MAX);
             return Err(Problem::invalid(FieldError::parameter("name", "INVALID", message)));
         }
         let (mut check, mut translations) = (Check::default(), BTreeMap::new());
@@ -144,8 +140,8 @@ impl NewMaintenanceWindow {
         let ends_at = duration.map(|span| Timestamp::clamped(starts_at.ms().saturating_add_unsigned(span.ms)));
         if ends_at.is_some_and(|end| end <= now) {
             // Advising a later start would make an operator end an overdue window by mistake.
-            let message = format_args!("must reach from the start, {starts_at}, beyond the present, {now}");
-            check.wrong(format_args!("/duration"), "OUT_OF_RANGE", message);
+            let message = ErrorText::new("must reach from the start, {starts_at}, beyond the present, {now}");
+            check.wrong("/duration", "OUT_OF_RANGE", message.with("starts_at", starts_at).with("now", now));
         }
         let (name, ends_at, until_ended) = (name.to_owned(), check.done(ends_at)?, self.until_ended);
         Ok(MaintenanceWindow { name, reason, translations, starts_at, ends_at, until_ended })
@@ -156,37 +152,36 @@ fn now(call: &Call) -> Timestamp {
     Timestamp::clamped(call.api.shop.wall_ms())
 }
 
-fn show(call: &Call, plan: MaintenancePlan) -> Reply {
-    Reply::sorted_json(&ListedWindows { windows: plan.windows, as_of_time: now(call) })
+fn show(call: &Call, plan: MaintenancePlan) -> Json<ListedWindows> {
+    Json::sorted(&ListedWindows { windows: plan.windows, as_of_time: now(call) })
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
+async fn read(call: Call) -> ApiResult<Json<ListedWindows>> {
     let rows = call.view(Reading::One).await?;
     let plan: MaintenancePlan = rows.content(MaintenancePlan::KIND.only_id())?.unwrap_or_default();
-    Ok(show(&call, plan).read(rows.index(), rows.staleness()))
+    Ok(show(&call, plan).read(&rows))
 }
 
-async fn notices(call: Call) -> ApiResult<Reply> {
+async fn notices(call: Call) -> ApiResult<Json<MaintenanceNotices>> {
     let (plan, now_ms) = (call.api.shop.maintenance(), call.api.shop.wall_ms());
     let planned = plan.planned(now_ms).map(Into::into).collect();
-    Ok(Reply::json(Success::Ok, &MaintenanceNotices { active: plan.active(now_ms).map(Into::into), planned }))
+    Ok(Json::new(&MaintenanceNotices { active: plan.active(now_ms).map(Into::into), planned }))
 }
 
-async fn set(mut call: Call) -> ApiResult<Reply> {
-    let given: NewMaintenanceWindow = parse(&call.body().await?)?;
+async fn set(call: Call, JsonBody(given): JsonBody<NewMaintenanceWindow>) -> ApiResult<Json<ListedWindows>> {
     let named: Vec<_> = given.translations.keys().filter_map(|tag| ShopLanguage::parse(tag)).collect();
     let known = call.storable_languages(&named).await?;
     let now = now(&call);
     perform(&call, MaintenanceAction::Set { window: given.checked(call.param("name"), now, &known)?, now }).await
 }
 
-async fn end(call: Call) -> ApiResult<Reply> {
+async fn end(call: Call) -> ApiResult<Json<ListedWindows>> {
     perform(&call, MaintenanceAction::End { name: call.param("name").to_owned(), now: now(&call) }).await
 }
 
-async fn perform(call: &Call, action: MaintenanceAction) -> ApiResult<Reply> {
-    let (id, operation) = (MaintenancePlan::KIND.only_id(), DocumentOperation::Perform(json_text(&action)));
-    let written = write_unkeyed::<MaintenancePlan>(call, Some(id), None, operation).await?;
+async fn perform(call: &Call, action: MaintenanceAction) -> ApiResult<Json<ListedWindows>> {
+    let request = DocumentRequest::perform::<MaintenancePlan>(MaintenancePlan::KIND.only_id(), &action);
+    let written = call.write_once(request).await?;
     let plan: MaintenancePlan = written_document(&written)?.read()?;
-    Ok(show(call, plan).written(written.index, false))
+    Ok(show(call, plan).written_at(written.index, false))
 }

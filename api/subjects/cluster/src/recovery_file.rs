@@ -6,22 +6,18 @@
 use agora_actors::Consistency;
 use agora_api_base::{
     access::auth::Access,
-    documents::{json_text, write_unkeyed},
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, JsonBody, NoBody},
     kinds::BackupChange,
     recovery::{NodeRecovery, RecoveryFile, RecoveryFileState, RecoveryStatus},
-    request::{
-        body::{Nothing, parse, parse_or_empty},
-        headers::Reading,
-    },
+    request::headers::Reading,
     response::{
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
+        typed::Json,
     },
     state::ApiState,
 };
 use agora_domain::{
-    document::{DocumentOperation, TERMS_LEVEL},
+    document::{DocumentRequest, TERMS_LEVEL},
     people::Permission,
     time::Timestamp,
 };
@@ -35,20 +31,15 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/cluster/recovery-file", Access::Admin, "getRecoveryFileState", read)
             .needs(Permission::ClusterRead)
-            .about("Returns whether a current recovery file was saved.")
-            .returns::<RecoveryFileState>(),
+            .about("Returns whether a current recovery file was saved."),
         Endpoint::act(Method::POST, "/api/v2/cluster/recovery-file", "saveRecoveryFile", save)
             .requires(Access::Staff)
             .about("Returns the recovery file, and records that. Only for an owner who has signed in.")
-            .optional_body::<Nothing>()
-            .may_fail_with(&[Code::BackupRefused])
-            .returns::<RecoveryFileText>(),
+            .may_fail_with(&[Code::BackupRefused]),
         Endpoint::act(Method::PUT, "/api/v2/cluster/recovery-file", "recordRecoveryFile", confirm)
             .needs(Permission::ClusterWrite)
             .about("Records that the operator has saved the current recovery file on a host.")
-            .body::<SavedRecoveryFile>()
-            .may_fail_with(&[Code::BackupRefused])
-            .returns::<RecoveryFileState>(),
+            .may_fail_with(&[Code::BackupRefused]),
     ]
 }
 
@@ -68,13 +59,12 @@ struct SavedRecoveryFile {
     fingerprint: String,
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
+async fn read(call: Call) -> ApiResult<Json<RecoveryFileState>> {
     let view = call.view(Reading::One).await?;
-    Ok(Reply::json(Success::Ok, &RecoveryFileState::read(&call.api, &view)?).read(view.index(), view.staleness()))
+    Ok(Json::new(&RecoveryFileState::read(&call.api, &view)?).read(&view))
 }
 
-async fn save(mut call: Call) -> ApiResult<Reply> {
-    let Nothing {} = parse_or_empty(&call.body().await?)?;
+async fn save(call: Call, _: NoBody) -> ApiResult<Json<RecoveryFileText>> {
     if !call.requester().is_owner() {
         let detail =
             "only an owner who has signed in gets the recovery file; on a host, run `agora backup recovery-file`";
@@ -86,11 +76,10 @@ async fn save(mut call: Call) -> ApiResult<Reply> {
 
     let now = Timestamp::clamped(call.api.shop.wall_ms());
     let body = RecoveryFileText { name: format!("agora-recovery-{:.10}.txt", now.to_string()), text: file.text(now) };
-    Ok(Reply::json(Success::Ok, &body).written(index, false).with_header(CACHE_CONTROL, "no-store"))
+    Ok(Json::new(&body).written_at(index, false).with_header(CACHE_CONTROL, "no-store"))
 }
 
-async fn confirm(mut call: Call) -> ApiResult<Reply> {
-    let saved: SavedRecoveryFile = parse(&call.body().await?)?;
+async fn confirm(call: Call, JsonBody(saved): JsonBody<SavedRecoveryFile>) -> ApiResult<Json<RecoveryFileState>> {
     let file = current(&call.api)?;
     if saved.fingerprint != file.fingerprint() {
         let detail = "this node runs with another [backup] or [outbound]: run `agora config reload`, and give the \
@@ -100,7 +89,7 @@ async fn confirm(mut call: Call) -> ApiResult<Reply> {
 
     let index = record(&call, &file).await?;
     let view = call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?;
-    Ok(Reply::json(Success::Ok, &RecoveryFileState::read(&call.api, &view)?).written(index, false))
+    Ok(Json::new(&RecoveryFileState::read(&call.api, &view)?).written_at(index, false))
 }
 
 fn current(api: &ApiState) -> ApiResult<RecoveryFile> {
@@ -117,7 +106,7 @@ async fn record(call: &Call, file: &RecoveryFile) -> ApiResult<u64> {
         node: Some(call.api.node),
         ..BackupChange::default()
     };
-    Ok(write_unkeyed::<BackupChange>(call, None, None, DocumentOperation::Create(json_text(&change))).await?.index)
+    Ok(call.write_once(DocumentRequest::create(&change)).await?.index)
 }
 
 pub fn finding(api: &ApiState) -> Option<ConfigFinding> {

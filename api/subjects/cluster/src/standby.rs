@@ -6,12 +6,11 @@ use std::time::Duration;
 
 use agora_api_base::{
     config::ApiConfig,
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, JsonBody},
     parts::Part,
-    request::body::parse,
     response::{
         problem::{ApiResult, Code, Problem},
-        reply::Reply,
+        typed::Json,
     },
     state::ApiState,
 };
@@ -33,9 +32,7 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::act(Method::POST, "/api/v2/cluster/standby/promote", "promoteStandby", promote)
             .needs(Permission::ClusterWrite)
-            .about("Makes the standby that receives the request the shop. Rejected while a voter responds.")
-            .body::<NewStandbyPromotion>()
-            .returns::<StandbyPromotion>(),
+            .about("Makes the standby that receives the request the shop. Rejected while a voter responds."),
     ]
 }
 
@@ -83,8 +80,7 @@ pub fn watch_promotion(api: &ApiState) -> watch::Receiver<Option<Member>> {
     api.part::<PromotionSignal>().0.subscribe()
 }
 
-async fn promote(mut call: Call) -> ApiResult<Reply> {
-    let request: NewStandbyPromotion = parse(&call.body().await?)?;
+async fn promote(call: Call, JsonBody(request): JsonBody<NewStandbyPromotion>) -> ApiResult<Json<StandbyPromotion>> {
     let api = &call.api;
     let refused = |reason: String| Problem::new(Code::InvalidTransition, reason);
     check_members(&api.status()).map_err(refused)?;
@@ -110,7 +106,7 @@ async fn promote(mut call: Call) -> ApiResult<Reply> {
         last_entry_at: Timestamp::clamped(api.shop.cluster().journal().log_time_ms()),
         started: request.confirm,
     };
-    Ok(Reply::sorted_json(&view))
+    Ok(Json::sorted(&view))
 }
 
 /// Returns this node as a member, or the reason why it must not become the shop.

@@ -9,10 +9,7 @@ use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
     prometheus::MetricsPage,
-    response::{
-        problem::{ApiResult, Success},
-        reply::Reply,
-    },
+    response::{problem::ApiResult, typed::Json},
 };
 use agora_domain::people::Permission;
 use parking_lot::Mutex;
@@ -70,8 +67,7 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/cluster/log", Access::Admin, "getNodeLog", show)
             .needs(Permission::ClusterRead)
-            .about("Returns the latest log lines of the node that responds, with personal data and secrets masked.")
-            .returns::<NodeLog>(),
+            .about("Returns the latest log lines of the node that responds, with personal data and secrets masked."),
     ]
 }
 
@@ -84,10 +80,10 @@ struct NodeLog {
     lines: Vec<String>,
 }
 
-async fn show(call: Call) -> ApiResult<Reply> {
+async fn show(call: Call) -> ApiResult<Json<NodeLog>> {
     let mut lines: Vec<String> = LINES.lock().iter().flatten().cloned().collect();
     lines.sort();
-    Ok(Reply::json(Success::Ok, &NodeLog { node: call.api.node, lines }))
+    Ok(Json::new(&NodeLog { node: call.api.node, lines }))
 }
 
 pub(crate) fn write_metrics(page: &mut MetricsPage) {

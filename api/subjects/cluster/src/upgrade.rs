@@ -3,12 +3,8 @@
 
 use agora_api_base::{
     access::auth::Access,
-    endpoint::{Call, Endpoint},
-    request::body::{Nothing, parse_or_empty},
-    response::{
-        problem::{ApiResult, Success},
-        reply::Reply,
-    },
+    endpoint::{Call, Endpoint, NoBody},
+    response::{problem::ApiResult, typed::Json},
 };
 use agora_domain::people::Permission;
 use agora_raft::{MemberStatus, Status};
@@ -22,13 +18,10 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/cluster/upgrade", Access::Admin, "getUpgrade", upgrade)
             .needs(Permission::ClusterRead)
-            .about("Returns the release of each member, and whether an upgrade can be finished.")
-            .returns::<UpgradeView>(),
+            .about("Returns the release of each member, and whether an upgrade can be finished."),
         Endpoint::act(Method::POST, "/api/v2/cluster/upgrade/finish", "finishUpgrade", finish)
             .needs(Permission::ClusterWrite)
-            .about("Finishes an upgrade. Afterwards the cluster cannot return to an older release.")
-            .optional_body::<Nothing>()
-            .returns::<UpgradeView>(),
+            .about("Finishes an upgrade. Afterwards the cluster cannot return to an older release."),
     ]
 }
 
@@ -88,17 +81,16 @@ impl UpgradeView {
     }
 }
 
-fn show(call: &Call) -> Reply {
+fn show(call: &Call) -> Json<UpgradeView> {
     let feature_level = call.api.shop.cluster().journal().feature_level();
-    Reply::json(Success::Ok, &UpgradeView::new(&call.api.status(), feature_level))
+    Json::new(&UpgradeView::new(&call.api.status(), feature_level))
 }
 
-async fn upgrade(call: Call) -> ApiResult<Reply> {
+async fn upgrade(call: Call) -> ApiResult<Json<UpgradeView>> {
     Ok(show(&call))
 }
 
-async fn finish(mut call: Call) -> ApiResult<Reply> {
-    let Nothing {} = parse_or_empty(&call.body().await?)?;
+async fn finish(call: Call, _: NoBody) -> ApiResult<Json<UpgradeView>> {
     call.api.shop.cluster().finish_upgrade().await.map_err(refused)?;
     Ok(show(&call))
 }

@@ -12,10 +12,7 @@ use agora_api_base::{
     endpoint::{Call, Endpoint},
     hosts::is_console_host,
     parts::Part,
-    response::{
-        problem::{ApiResult, Success},
-        reply::Reply,
-    },
+    response::{problem::ApiResult, typed::Json},
     shared::settings::settings_in,
     state::ApiState,
     web,
@@ -41,8 +38,7 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/cluster/reachability", Access::Admin, "getReachability", read)
             .needs(Permission::ClusterRead)
-            .about("Returns whether buyers can connect to the shop. The node tries each address of its domain.")
-            .returns::<Reachability>(),
+            .about("Returns whether buyers can connect to the shop. The node tries each address of its domain."),
     ]
 }
 
@@ -97,7 +93,7 @@ fn domains(api: &ApiState) -> &[String] {
     api.config.acme.as_ref().map_or(&[], |acme| &acme.terms.domains)
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
+async fn read(call: Call) -> ApiResult<Json<Reachability>> {
     let url = public_origin(&call.api)?;
     let is_from_outside = || call.requester().address.is_some_and(|address| !is_of_this_host(address));
     let is_at_shop = web::shop_address(&call.headers) == url || is_console_host(&call.api, &call.headers);
@@ -107,7 +103,7 @@ async fn read(call: Call) -> ApiResult<Reply> {
         Some(origin) => check(&call.api, &origin, is_witness).await?,
         None => Reachability::new("LOCAL", "NO_ADDRESS", Vec::new()),
     };
-    Ok(Reply::json(Success::Ok, &Reachability { url, ..found }))
+    Ok(Json::new(&Reachability { url, ..found }))
 }
 
 async fn check(api: &ApiState, origin: &Url, is_witness: bool) -> ApiResult<Reachability> {

@@ -5,16 +5,13 @@ use std::time::Duration;
 use agora_actors::Consistency;
 use agora_api_base::{
     access::auth::Access,
-    endpoint::{Call, Endpoint, written_document},
+    endpoint::{Call, Endpoint, NoBody, written_document},
     prometheus::MetricsPage,
-    request::{
-        body::{Nothing, parse_or_empty},
-        headers::Reading,
-    },
+    request::headers::Reading,
     response::{
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
         time::Time,
+        typed::{Accepted, Json},
     },
     state::ApiState,
 };
@@ -32,16 +29,13 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/cluster/certificate", Access::Admin, "getPublicCertificate", read)
             .needs(Permission::ClusterRead)
-            .about("Returns the state of the certificate that the cluster orders by ACME.")
-            .returns::<CertificateView>(),
+            .about("Returns the state of the certificate that the cluster orders by ACME."),
         Endpoint::act(Method::POST, "/api/v2/cluster/certificate/renew", "renewPublicCertificate", renew)
             .needs(Permission::ClusterWrite)
             .about(
                 "Orders a certificate with a new key now, unless an order is open. Before `renewable_at`, it gets 429.",
             )
-            .optional_body::<Nothing>()
-            .may_fail_with(&[Code::InvalidTransition, Code::RateLimited])
-            .starts::<CertificateView>(),
+            .may_fail_with(&[Code::InvalidTransition, Code::RateLimited]),
     ]
 }
 
@@ -59,13 +53,12 @@ pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
     }
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
+async fn read(call: Call) -> ApiResult<Json<CertificateView>> {
     let view = call.view(Reading::One).await?;
-    Ok(Reply::json(Success::Ok, &shown(&call.api, content(&view)?)).read(view.index(), view.staleness()))
+    Ok(Json::new(&shown(&call.api, content(&view)?)).read(&view))
 }
 
-async fn renew(mut call: Call) -> ApiResult<Reply> {
-    parse_or_empty::<Nothing>(&call.body().await?)?;
+async fn renew(call: Call, _: NoBody) -> ApiResult<Accepted<CertificateView>> {
     let Some(config) = &call.api.config.acme else {
         let detail = "this node orders no certificate: set acme.domains on all nodes, and restart them";
         return Err(Problem::new(Code::InvalidTransition, detail));
@@ -74,7 +67,7 @@ async fn renew(mut call: Call) -> ApiResult<Reply> {
     call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?;
     let (stored, now_ms) = (StoredCertificate::read(&call.api)?, call.api.shop.wall_ms());
     if stored.content.next_attempt_ms(&config.terms) <= now_ms {
-        return Ok(Reply::json(Success::Accepted, &shown(&call.api, stored.content)));
+        return Ok(Accepted::new(&shown(&call.api, stored.content)));
     }
     let wait_ms = stored.content.renewable_ms() - now_ms;
     if wait_ms > 0 {
@@ -83,7 +76,7 @@ async fn renew(mut call: Call) -> ApiResult<Reply> {
     let written = call.write_once(command(&CertificateAction::RenewNow, stored.version)).await;
     let written =
         written.map_err(|problem| if problem.code == Code::VersionMismatch { too_early(1) } else { problem })?;
-    Ok(Reply::json(Success::Accepted, &shown(&call.api, written_document(&written)?.read()?)))
+    Ok(Accepted::new(&shown(&call.api, written_document(&written)?.read()?)))
 }
 
 fn too_early(wait_ms: i64) -> Box<Problem> {

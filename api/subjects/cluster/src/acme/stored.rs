@@ -4,10 +4,7 @@ use std::time::Duration;
 
 use agora_actors::ReadView;
 use agora_api_base::{
-    documents::{
-        json_text,
-        own_writes::{accepted, write_once},
-    },
+    documents::own_writes::{accepted, write_once},
     endpoint::written_document,
     response::problem::ApiResult,
     state::ApiState,
@@ -15,8 +12,8 @@ use agora_api_base::{
 };
 use agora_connectors::ProviderKeys;
 use agora_domain::{
-    Command, Document,
-    document::{DocumentBody, DocumentOperation, DocumentRequest, state::version_before},
+    Command,
+    document::{DocumentBody, DocumentRequest, Stored},
 };
 use tokio::time::Instant;
 
@@ -41,10 +38,10 @@ impl StoredCertificate {
     /// Reads this node's rows, however old they are.
     pub fn read(api: &ApiState) -> ApiResult<Self> {
         let id = PublicCertificate::KIND.only_id();
-        let document = ReadView::of(api.shop.cluster().rows().as_ref())?.document::<PublicCertificate>(id.into())?;
-        let content: PublicCertificate = document.as_ref().map(Document::read).transpose()?.unwrap_or_default();
+        let view = ReadView::of(api.shop.cluster().rows().as_ref())?;
+        let Stored { content, version, .. } = view.stored_or(id, PublicCertificate::default)?;
         let keys = vault(api).decrypt(&content.encrypted_keys).unwrap_or_default();
-        Ok(Self { content, keys, version: version_before(document.as_ref(), PublicCertificate::KIND.number, id) })
+        Ok(Self { content, keys, version })
     }
 
     /// Fails if the document has changed since it was read, so a former leader overwrites nothing.
@@ -62,13 +59,7 @@ pub fn content(view: &ReadView) -> ApiResult<PublicCertificate> {
 }
 
 pub fn command(action: &CertificateAction, version: u64) -> Command {
-    let (kind, operation) = (PublicCertificate::KIND, DocumentOperation::Perform(json_text(action)));
-    Command::Document(DocumentRequest {
-        kind: kind.number,
-        id: Some(kind.only_id()),
-        if_version: Some(version),
-        operation,
-    })
+    DocumentRequest::perform::<PublicCertificate>(PublicCertificate::KIND.only_id(), action).if_version(version).into()
 }
 
 fn vault(api: &ApiState) -> KeyVault {

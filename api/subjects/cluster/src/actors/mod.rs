@@ -12,9 +12,9 @@ use agora_api_base::{
     endpoint::{Call, Endpoint},
     request::{headers::Reading, parameters::like},
     response::{
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
         schema::{about, one_of},
+        typed::Json,
     },
 };
 use agora_domain::{AUDIT_LEVEL, AccountId, Kind, OrderId, SkuId, Uid, id::PrefixedId, people::Permission};
@@ -28,13 +28,11 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::ClusterRead)
             .about("Returns the busiest SKUs, orders and accounts, each with its last decision.")
             .reads(&["kind", "limit"])
-            .describes(parameter)
-            .returns::<BusyActors>(),
+            .describes(parameter),
         Endpoint::get("/api/v2/cluster/actors/{actor_id}", Access::Admin, "getActor", inspect)
             .needs(Permission::ClusterRead)
             .about("Returns the state of a SKU, an order or an account, what waits for it, and its last 50 decisions.")
-            .describes(parameter)
-            .returns::<ActorActivity>(),
+            .describes(parameter),
     ]
 }
 
@@ -48,17 +46,17 @@ fn parameter(name: &str) -> Option<Value> {
     }
 }
 
-async fn top(call: Call) -> ApiResult<Reply> {
+async fn top(call: Call) -> ApiResult<Json<BusyActors>> {
     let kind = call.query()?.read_choice("kind", &KINDS, |kind| kind.1)?.map(|kind| kind.0);
     let limit = call.query()?.limit()?;
     let rows = current_rows(&call).await?;
     let report = request(&call, ActivityQuery { kind, id: None, limit }).await?;
     let data = report.entities.iter().map(|(kind, id, activity)| describe(&call, &rows, *kind, *id, activity));
     let data = data.collect::<ApiResult<Vec<_>>>()?;
-    Ok(Reply::json(Success::Ok, &BusyActors { leader: report.node, kinds: report.kinds, data }))
+    Ok(Json::new(&BusyActors { leader: report.node, kinds: report.kinds, data }))
 }
 
-async fn inspect(call: Call) -> ApiResult<Reply> {
+async fn inspect(call: Call) -> ApiResult<Json<ActorActivity>> {
     let unknown = || Problem::new(Code::NotFound, "no SKU, order or account has this id, code or number");
     let rows = current_rows(&call).await?;
     let (kind, id) = find(&rows, call.param("actor_id").trim())?.ok_or_else(unknown)?;
@@ -68,7 +66,7 @@ async fn inspect(call: Call) -> ApiResult<Reply> {
     if actor.state.is_none() && activity.decisions.is_empty() {
         return Err(unknown());
     }
-    Ok(Reply::sorted_json(&actor))
+    Ok(Json::sorted(&actor))
 }
 
 /// Other reads of the cluster accept a key that may be revoked. These show data of the shop.

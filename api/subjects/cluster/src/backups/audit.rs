@@ -4,23 +4,16 @@ use std::time::Duration;
 
 use agora_actors::{JobResult, WriteRequest};
 use agora_api_base::{
-    documents::{
-        json_text,
-        own_writes::{accepted, write_once},
-        write_unkeyed,
-    },
+    documents::own_writes::{accepted, write_once},
     endpoint::Call,
     kinds::BackupChange,
-    response::{
-        problem::{ApiResult, Problem},
-        reply::Reply,
-    },
+    response::problem::{ApiResult, Problem},
     state::ApiState,
 };
 use agora_backup::LineageOrigin;
 use agora_domain::{
     AUDIT_LEVEL, Command,
-    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    document::DocumentRequest,
     people::{Actor, Requester},
     time::Timestamp,
 };
@@ -32,13 +25,15 @@ const RECORD_TIMEOUT: Duration = Duration::from_secs(3);
 const NAMES_MAX: usize = 200;
 
 /// Runs a handler to its end, so that a client cannot avoid the record by disconnecting.
-pub async fn to_the_end(handler: impl Future<Output = ApiResult<Reply>> + Send + 'static) -> ApiResult<Reply> {
+pub async fn to_the_end<R: Send + 'static>(
+    handler: impl Future<Output = ApiResult<R>> + Send + 'static,
+) -> ApiResult<R> {
     tokio::spawn(handler).await.map_err(Problem::storage)?
 }
 
 /// Backups must be manageable while the cluster accepts no writes, so a missing record is only logged.
 pub async fn record(call: &Call, change: BackupChange) {
-    let write = write_unkeyed::<BackupChange>(call, None, None, DocumentOperation::Create(json_text(&change)));
+    let write = call.write_once(DocumentRequest::create(&change));
     if call.require_level(AUDIT_LEVEL).is_err() || !matches!(timeout(RECORD_TIMEOUT, write).await, Ok(Ok(_))) {
         let actor = call.requester().actor;
         tracing::warn!(event = "backup_change_not_recorded", %actor, ?change, "a change may have no audit record");
@@ -70,8 +65,7 @@ async fn write_restore(api: &ApiState, origin: &LineageOrigin) -> ApiResult<()> 
     }
     let change =
         BackupChange { restored_state_at: Some(Timestamp::clamped(origin.last_ms)), ..BackupChange::default() };
-    let operation = DocumentOperation::Create(json_text(&change));
-    let request = DocumentRequest { kind: BackupChange::KIND.number, id: None, if_version: None, operation };
+    let request = DocumentRequest::create(&change);
     // The operator has done it. The trail lists the shop's own writes only on request.
     let write = WriteRequest { requester: Requester::of(Actor::Shop), ..write_once(api, Command::Document(request)) };
     accepted(api.shop.submit(write, Instant::now() + RECORD_TIMEOUT).await?).map(drop)

@@ -6,6 +6,7 @@ use agora_api_base::{
     state::ApiState,
 };
 use agora_backup::{ArchiveError, LiveShop, TrialStep};
+use agora_domain::ErrorText;
 
 use super::{
     mover::note_move,
@@ -70,10 +71,12 @@ fn refusal(step: TrialStep, cause: &str) -> Box<Problem> {
     let known = FAULTS.into_iter().find(|(words, ..)| words.iter().any(|word| cause.contains(word)));
     let (pointer, message) = match known {
         // A bucket that has accepted an object exists, so the listing has gone to another address.
-        Some((_, "/bucket", _)) if step == TrialStep::List => ("/endpoint", NO_STORE.to_owned()),
-        Some((_, pointer, message)) => (pointer, message.to_owned()),
-        None if is_denied => ("/key_id", format!("needs {permission} for this bucket")),
-        None => ("/endpoint", NO_STORE.to_owned()),
+        Some((_, "/bucket", _)) if step == TrialStep::List => ("/endpoint", ErrorText::new(NO_STORE)),
+        Some((_, pointer, message)) => (pointer, ErrorText::new(message)),
+        None if is_denied => {
+            ("/key_id", ErrorText::new("needs {permission} for this bucket").with("permission", permission))
+        }
+        None => ("/endpoint", ErrorText::new(NO_STORE)),
     };
 
     let mut problem = Problem::invalid(FieldError::body(pointer, "INVALID", message));

@@ -7,24 +7,19 @@ use std::time::Duration;
 use agora_actors::ReadView;
 use agora_api_base::{
     access::auth::Access,
-    documents::{json_text, row_steps::run_as, write_unkeyed},
-    endpoint::{Call, Endpoint},
+    documents::row_steps::run_as,
+    endpoint::{Call, Endpoint, JsonBody, OptionalBody},
     prometheus::MetricsPage,
-    request::{
-        body::{parse, parse_or_empty},
-        check::Check,
-        headers::Reading,
-        inputs::GivenSpan,
-    },
+    request::{check::Check, headers::Reading, inputs::GivenSpan},
     response::{
-        problem::{ApiResult, Code, FieldError, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, FieldError, Problem},
         time::Time,
+        typed::Json,
     },
     state::ApiState,
 };
 use agora_domain::{
-    document::{DocumentBody, DocumentOperation},
+    document::{DocumentBody, DocumentRequest},
     people::Permission,
     time::{DAY_MS, TimeSpan},
 };
@@ -47,20 +42,15 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get(PATH, Access::Admin, "getFeedRetention", read)
             .needs(Permission::ClusterRead)
-            .about("Returns how long the nodes keep events, and how far these are archived.")
-            .returns::<RetentionView>(),
+            .about("Returns how long the nodes keep events, and how far these are archived."),
         Endpoint::act(Method::PUT, PATH, "setFeedRetention", set)
             .needs(Permission::ClusterWrite)
             .about("Sets the age at which events move from the nodes to the backup store.")
-            .body::<NewFeedRetention>()
-            .may_fail_with(&[Code::BackupRefused])
-            .returns::<RetentionView>(),
+            .may_fail_with(&[Code::BackupRefused]),
         Endpoint::act(Method::POST, "/api/v2/cluster/feed-retention/check", "checkFeedArchive", check)
             .needs(Permission::ClusterWrite)
             .about("Finds the archived events that the backup store lacks, and accepts their loss on request.")
-            .optional_body::<NewFeedArchiveCheck>()
-            .may_fail_with(&[Code::BackupRefused])
-            .returns::<FeedArchiveCheck>(),
+            .may_fail_with(&[Code::BackupRefused]),
     ]
 }
 
@@ -143,8 +133,11 @@ fn gap_view(from_index: u64, through_index: u64, last_ms: i64) -> FeedGapView {
     FeedGapView { from_index, through_index, through_time: Time(last_ms), index_only: None }
 }
 
-async fn check(mut call: Call) -> ApiResult<Reply> {
-    let NewFeedArchiveCheck { from_index, through_index, accept_loss_of } = parse_or_empty(&call.body().await?)?;
+async fn check(
+    call: Call,
+    OptionalBody(given): OptionalBody<NewFeedArchiveCheck>,
+) -> ApiResult<Json<FeedArchiveCheck>> {
+    let NewFeedArchiveCheck { from_index, through_index, accept_loss_of } = given;
     let indexes = from_index.unwrap_or(0)..=through_index.unwrap_or(u64::MAX);
     if indexes.is_empty() {
         return Err(Problem::invalid(FieldError::body(
@@ -169,25 +162,24 @@ async fn check(mut call: Call) -> ApiResult<Reply> {
             .await?;
         tracing::warn!(segments = found, "archived events are accepted as lost; continuing without them");
     }
-    Ok(Reply::json(Success::Ok, &FeedArchiveCheck { missing: listed, accepted }))
+    Ok(Json::new(&FeedArchiveCheck { missing: listed, accepted }))
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
+async fn read(call: Call) -> ApiResult<Json<RetentionView>> {
     let rows = call.view(Reading::One).await?;
-    Ok(show(&call.api, &rows, settings(&rows)?.keep).await?.read(rows.index(), rows.staleness()))
+    Ok(show(&call.api, &rows, settings(&rows)?.keep).await?.read(&rows))
 }
 
-async fn set(mut call: Call) -> ApiResult<Reply> {
-    let (given, mut keep) = (parse::<NewFeedRetention>(&call.body().await?)?, None);
+async fn set(call: Call, JsonBody(given): JsonBody<NewFeedRetention>) -> ApiResult<Json<RetentionView>> {
+    let mut keep = None;
     if let Some(text) = given.keep {
         let mut check = Check::default();
         let span = check.read("/keep", text);
         keep = Some(check.done(span)?);
         opened(&call.api).library.store().map_err(problem)?;
     }
-    let operation = DocumentOperation::Put(json_text(&FeedRetention { keep }));
-    let written = write_unkeyed::<FeedRetention>(&call, Some(FeedRetention::KIND.only_id()), None, operation).await?;
-    Ok(show(&call.api, &call.api.shop.read_local()?, keep).await?.written(written.index, false))
+    let written = call.write_once(DocumentRequest::put(FeedRetention::KIND.only_id(), &FeedRetention { keep })).await?;
+    Ok(show(&call.api, &call.api.shop.read_local()?, keep).await?.written_at(written.index, false))
 }
 
 async fn progress(api: &ApiState) -> TrimProgress {
@@ -196,7 +188,7 @@ async fn progress(api: &ApiState) -> TrimProgress {
     reply.ok().and_then(|reply| serde_json::from_slice(&reply).ok()).unwrap_or_else(silent)
 }
 
-async fn show(api: &ApiState, rows: &ReadView, keep: Option<TimeSpan>) -> ApiResult<Reply> {
+async fn show(api: &ApiState, rows: &ReadView, keep: Option<TimeSpan>) -> ApiResult<Json<RetentionView>> {
     let progress = if keep.is_some() { progress(api).await } else { TrimProgress::default() };
     let status = match &progress {
         _ if keep.is_none() => "OFF",
@@ -227,5 +219,5 @@ async fn show(api: &ApiState, rows: &ReadView, keep: Option<TimeSpan>) -> ApiRes
         segments: archive.segments,
         lost,
     };
-    Ok(Reply::json(Success::Ok, &body))
+    Ok(Json::new(&body))
 }

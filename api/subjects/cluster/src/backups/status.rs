@@ -5,18 +5,14 @@ use std::{collections::BTreeMap, time::Duration};
 use agora_api_base::{
     access::auth::Access,
     config::BackupPlace,
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, JsonBody, NoBody},
     kinds::BackupChange,
     prometheus::MetricsPage,
-    request::{
-        body::{Nothing, parse, parse_or_empty},
-        check::Check,
-        inputs::Ranged,
-    },
+    request::{check::Check, inputs::Ranged},
     response::{
-        problem::{ApiResult, Code, Success},
-        reply::Reply,
+        problem::{ApiResult, Code},
         schema::{about, string},
+        typed::Json,
     },
     shared::actor_view::ActorNames,
     state::ApiState,
@@ -56,34 +52,30 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/cluster/backup-status", Access::Admin, "getBackupStatus", status)
             .needs(Permission::ClusterRead)
-            .about("Returns the last good backup, archive and drill, and the work that fails.")
-            .returns::<BackupStatus>(),
+            .about("Returns the last good backup, archive and drill, and the work that fails."),
         Endpoint::get("/api/v2/cluster/backup-schedule", Access::Admin, "getBackupSchedule", schedule)
             .needs(Permission::ClusterRead)
             .about("Returns when the cluster makes backups and drills, and how long it keeps them.")
-            .may_fail_with(&[Code::BackupRefused])
-            .returns::<BackupSchedule>(),
-        Endpoint::act(Method::PUT, "/api/v2/cluster/backup-schedule", "setBackupSchedule", |call| {
-            audit::to_the_end(set_schedule(call))
-        })
+            .may_fail_with(&[Code::BackupRefused]),
+        Endpoint::act(
+            Method::PUT,
+            "/api/v2/cluster/backup-schedule",
+            "setBackupSchedule",
+            |call: Call, JsonBody(given): JsonBody<ScheduleChange>| audit::to_the_end(set_schedule(call, given)),
+        )
         .needs(Permission::ClusterWrite)
         .about("Changes the schedule of backups. Omitted fields keep their values.")
-        .may_fail_with(&[Code::BackupRefused])
-        .body::<ScheduleChange>()
-        .returns::<BackupSchedule>(),
+        .may_fail_with(&[Code::BackupRefused]),
         Endpoint::act(Method::POST, "/api/v2/cluster/backup-drills", "runBackupDrill", drill)
             .needs(Permission::ClusterWrite)
             .about("Restores the latest backup and the archive aside, and checks digest, books and pictures.")
-            .may_fail_with(&[Code::BackupRefused])
-            .optional_body::<Nothing>()
-            .returns::<BackupDrill>(),
+            .may_fail_with(&[Code::BackupRefused]),
         Endpoint::get("/api/v2/cluster/restore-plan", Access::Admin, "planRestore", plan)
             .needs(Permission::ClusterRead)
             .about("Finds a point in the archive, and counts what a restore to it would lose. It changes nothing.")
             .reads(&["to"])
             .describes(|name| (name == "to").then(|| about(string(), &format!("One of {}.", RestoreTarget::FORMS))))
-            .may_fail_with(&[Code::BackupRefused])
-            .returns::<RestorePlan>(),
+            .may_fail_with(&[Code::BackupRefused]),
     ]
 }
 
@@ -227,7 +219,7 @@ impl RestorePlan {
     }
 }
 
-async fn status(call: Call) -> ApiResult<Reply> {
+async fn status(call: Call) -> ApiResult<Json<BackupStatus>> {
     let (api, backups) = (&call.api, call.api.part::<NodeBackups>());
     // A store that hangs leaves the last overview, and the jobs report it.
     let (_, findings) = join(timeout(STATUS_TIMEOUT, refresh(api)), store_findings(api)).await;
@@ -268,12 +260,12 @@ async fn status(call: Call) -> ApiResult<Reply> {
         checked_at: inventory.taken_ms.map(Timestamp::clamped),
         findings: findings.iter().map(|finding| finding.view(api.config.is_production)).collect(),
     };
-    Ok(Reply::sorted_json(&view))
+    Ok(Json::sorted(&view))
 }
 
-async fn schedule(call: Call) -> ApiResult<Reply> {
+async fn schedule(call: Call) -> ApiResult<Json<BackupSchedule>> {
     let schedule = blocking(&call.api, BackupTask::Reading, |node| node.library().store()?.schedule()).await?;
-    Ok(Reply::json(Success::Ok, &schedule))
+    Ok(Json::new(&schedule))
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -286,8 +278,8 @@ struct ScheduleChange {
     drill_every_days: Option<Ranged<i64, 0, { BackupSchedule::DAYS_MAX }>>,
 }
 
-async fn set_schedule(mut call: Call) -> ApiResult<Reply> {
-    let ScheduleChange { every_hours, hour, keep_days, drill_every_days } = parse(&call.body().await?)?;
+async fn set_schedule(call: Call, given: ScheduleChange) -> ApiResult<Json<BackupSchedule>> {
+    let ScheduleChange { every_hours, hour, keep_days, drill_every_days } = given;
     let mut check = Check::default();
     let values = [
         ("every_hours", check.value("/every_hours", every_hours)),
@@ -313,16 +305,15 @@ async fn set_schedule(mut call: Call) -> ApiResult<Reply> {
     if !schedule_changes.is_empty() {
         audit::record(&call, BackupChange { schedule_changes, ..BackupChange::default() }).await;
     }
-    Ok(Reply::json(Success::Ok, &schedule))
+    Ok(Json::new(&schedule))
 }
 
-async fn drill(mut call: Call) -> ApiResult<Reply> {
-    let Nothing {} = parse_or_empty(&call.body().await?)?;
+async fn drill(call: Call, _: NoBody) -> ApiResult<Json<BackupDrill>> {
     let report = blocking(&call.api, BackupTask::Checking, |node| node.drill(&|| node.pace())).await?;
-    Ok(Reply::sorted_json(&drill_view(&report)))
+    Ok(Json::sorted(&drill_view(&report)))
 }
 
-async fn plan(call: Call) -> ApiResult<Reply> {
+async fn plan(call: Call) -> ApiResult<Json<RestorePlan>> {
     let read = |text: &str| RestoreTarget::parse(text, call.api.shop.wall_ms());
     let target = call.query()?.read("to", RestoreTarget::FORMS, read)?.unwrap_or(RestoreTarget::Latest);
     let view = blocking(&call.api, BackupTask::Checking, move |node| {
@@ -345,7 +336,7 @@ async fn plan(call: Call) -> ApiResult<Reply> {
     }
 
     view.config_file = call.api.config.backups.config_file.as_ref().map(|file| file.display().to_string());
-    Ok(Reply::json(Success::Ok, &view))
+    Ok(Json::new(&view))
 }
 
 pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {

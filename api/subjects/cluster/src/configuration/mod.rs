@@ -13,18 +13,17 @@ use agora_actors::Consistency;
 use agora_api_base::{
     access::{auth::Access, identity::read},
     config::ApiConfig,
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, NoBody},
     parts::Part,
     prometheus::MetricsPage,
-    request::body::{Nothing, parse_or_empty},
     response::{
-        problem::{ApiResult, FieldError, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, FieldError, Problem},
+        typed::Json,
     },
     state::ApiState,
     subject::{Chapter, Subject},
 };
-use agora_domain::{form, people::Permission};
+use agora_domain::{ErrorText, form, people::Permission};
 use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -81,13 +80,10 @@ fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/cluster/config", Access::Admin, "getNodeConfiguration", show)
             .needs(Permission::ClusterRead)
-            .about("Returns this node's configuration without secrets, and the checks for production that fail.")
-            .returns::<NodeConfiguration>(),
+            .about("Returns this node's configuration without secrets, and the checks for production that fail."),
         Endpoint::act(Method::POST, "/api/v2/cluster/config/reload", "reloadNodeConfiguration", reload)
             .needs(Permission::ClusterWrite)
-            .about("Makes this node read its configuration again. A file with a problem changes nothing.")
-            .optional_body::<Nothing>()
-            .returns::<ConfigReload>(),
+            .about("Makes this node read its configuration again. A file with a problem changes nothing."),
     ]
 }
 
@@ -146,7 +142,7 @@ pub struct ConfigReload {
     pub warnings: Vec<String>,
 }
 
-async fn show(call: Call) -> ApiResult<Reply> {
+async fn show(call: Call) -> ApiResult<Json<NodeConfiguration>> {
     let api = call.api.clone();
     let of_store = store_findings(&api).await;
     let notice = shared_settings::notice(&api).map(|text| ConfigFinding::new(ConfigFinding::SHARED_DIFFERS, text));
@@ -168,24 +164,25 @@ async fn show(call: Call) -> ApiResult<Reply> {
         }
     });
     let body = body.await.map_err(Problem::storage)?;
-    Ok(Reply::json(Success::Ok, &body))
+    Ok(Json::new(&body))
 }
 
-async fn reload(mut call: Call) -> ApiResult<Reply> {
-    let Nothing {} = parse_or_empty(&call.body().await?)?;
+async fn reload(call: Call, _: NoBody) -> ApiResult<Json<ConfigReload>> {
     let proposed = shared_settings::proposals(&call.api).await;
 
     let api = call.api.clone();
     let outcome = call.api.shop.run_blocking(move || from_file(&api, |file| file.reload(&api))).await;
     let ReloadOutcome { applied, needs_restart, mut warnings, problems } = outcome.map_err(Problem::storage)?;
     if !problems.is_empty() {
-        let detail = format!("node {} keeps its configuration: {}", call.api.node, problems.join("; "));
-        return Err(Problem::invalid(FieldError::body("", "INVALID", detail)));
+        let message = ErrorText::new("node {node} keeps its configuration: {problems}")
+            .with("node", call.api.node)
+            .with("problems", problems.join("; "));
+        return Err(Problem::invalid(FieldError::body("", "INVALID", message)));
     }
 
     warnings.extend(shared_settings::commit_proposals(&call.api, &proposed).await);
     let body = ConfigReload { node: call.api.node, applied, needs_restart, warnings };
-    Ok(Reply::json(Success::Ok, &body))
+    Ok(Json::new(&body))
 }
 
 fn start(api: &ApiState) {

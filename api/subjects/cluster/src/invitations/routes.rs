@@ -6,21 +6,20 @@ use agora_actors::Consistency;
 use agora_api_base::{
     access::{auth::Access, identity::read},
     config::ApiConfig,
-    documents::{json_text, own_writes::accepted, write_unkeyed},
+    documents::own_writes::accepted,
     duties::known_roster,
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, JsonBody},
     kinds::JoinsAs,
     parts::Part,
-    request::body::parse,
     response::{
-        problem::{ApiResult, Code, FieldError, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, FieldError, Problem},
+        typed::Json,
     },
     state::ApiState,
 };
 use agora_domain::{
-    Uid,
-    document::{DocumentOperation, TERMS_LEVEL},
+    ErrorText, Uid,
+    document::{DocumentRequest, TERMS_LEVEL},
     people::{Actor, Permission},
     time::Timestamp,
 };
@@ -71,34 +70,28 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::act(Method::POST, "/api/v2/cluster/invitations", "inviteNode", invite)
             .needs(Permission::ClusterWrite)
-            .about("Records the hash of a token for a new host. Only `agora cluster invite` can make one that works.")
-            .body::<NewNodeInvitation>()
-            .returns::<RecordedNodeInvitation>(),
+            .about("Records the hash of a token for a new host. Only `agora cluster invite` can make one that works."),
         Endpoint::act(Method::POST, "/api/v2/cluster/join", "joinCluster", join)
             .requires(Access::SignIn)
-            .about("Gives the first host with a token the shop's keys, and adds it as a member. For `agora join`.")
-            .body::<JoinRequest>()
-            .returns::<JoinAnswer>(),
+            .about("Gives the first host with a token the shop's keys, and adds it as a member. For `agora join`."),
     ]
 }
 
-async fn invite(mut call: Call) -> ApiResult<Reply> {
-    let new: NewNodeInvitation = parse(&call.body().await?)?;
+async fn invite(call: Call, JsonBody(new): JsonBody<NewNodeInvitation>) -> ApiResult<Json<RecordedNodeInvitation>> {
     let id = u128::from_str_radix(&new.hash, 16).map(Uid);
     let id = id.map_err(|_| Problem::invalid(FieldError::body("/hash", "INVALID", "must be 32 hex digits")))?;
     if !(1..=VALID_S_MAX).contains(&new.valid_s) {
-        let advice = format!("must be from 1 to {VALID_S_MAX}");
+        let advice = ErrorText::new("must be from {min} to {max}").with("min", 1).with("max", VALID_S_MAX);
         return Err(Problem::invalid(FieldError::body("/valid_s", "OUT_OF_RANGE", advice)));
     }
     call.require_level(TERMS_LEVEL)?;
 
     let expires_at = Timestamp::clamped(call.api.shop.wall_ms() + i64::from(new.valid_s) * 1_000);
     let stored = write_version(&call, id, 0, &NodeInvitation { expires_at, used_by: None, ticket: None }).await?;
-    Ok(Reply::json(Success::Ok, &RecordedNodeInvitation { expires_at: stored.expires_at }))
+    Ok(Json::new(&RecordedNodeInvitation { expires_at: stored.expires_at }))
 }
 
-async fn join(mut call: Call) -> ApiResult<Reply> {
-    let request: JoinRequest = parse(&call.body().await?)?;
+async fn join(mut call: Call, JsonBody(request): JsonBody<JoinRequest>) -> ApiResult<Json<JoinAnswer>> {
     let api = call.api.clone();
     let host = api.part::<AttachedInviter>().0.get().ok_or_else(|| refused(UNKNOWN))?;
     let status = api.status();
@@ -129,7 +122,7 @@ async fn join(mut call: Call) -> ApiResult<Reply> {
         node_id: None,
     };
     if request.step == JoinStep::Check {
-        return Ok(Reply::json(Success::Ok, &answer));
+        return Ok(Json::new(&answer));
     }
 
     let NewMember { peer_addr, http_addr, .. } =
@@ -146,7 +139,7 @@ async fn join(mut call: Call) -> ApiResult<Reply> {
         let joins_as = if request.is_reader { JoinsAs::Reader } else { JoinsAs::Voter };
         answer.node_id = Some(enrol(&api, &Enrolment { ticket, id: None, peer_addr, http_addr, joins_as }).await?);
     }
-    Ok(Reply::json(Success::Ok, &answer).with_header(CACHE_CONTROL, "no-store"))
+    Ok(Json::new(&answer).with_header(CACHE_CONTROL, "no-store"))
 }
 
 async fn load(api: &ApiState, id: Uid) -> ApiResult<NodeInvitation> {
@@ -155,9 +148,8 @@ async fn load(api: &ApiState, id: Uid) -> ApiResult<NodeInvitation> {
 
 /// Replaces one version of an invitation. If another request was first, returns what that has written.
 async fn write_version(call: &Call, id: Uid, version: u64, next: &NodeInvitation) -> ApiResult<NodeInvitation> {
-    let put = DocumentOperation::Put(json_text(next));
-    let Err(problem) = write_unkeyed::<NodeInvitation>(call, Some(id), Some(version), put).await.and_then(accepted)
-    else {
+    let request = DocumentRequest::put(id, next).if_version(version);
+    let Err(problem) = call.write_once(request).await.and_then(accepted) else {
         return Ok(next.clone());
     };
 

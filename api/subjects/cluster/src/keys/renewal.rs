@@ -140,12 +140,8 @@ fn renewed(
     if secrets.unreadable > unreadable && secrets.unreadable_in.len() < NAMED_MAX {
         secrets.unreadable_in.push(rules.id_text(document.id));
     }
-    Ok(body.map(|body| DocumentRequest {
-        kind: document.kind,
-        id: Some(document.id),
-        if_version: Some(document.version),
-        operation: DocumentOperation::Put(body),
-    }))
+    let put = |body| DocumentRequest::of_kind(document.kind, Some(document.id), DocumentOperation::Put(body));
+    Ok(body.map(|body| put(body).if_version(document.version)))
 }
 
 async fn submit(api: &ApiState, command: Command) -> ApiResult<()> {

@@ -4,12 +4,11 @@ use std::time::Duration;
 
 use agora_api_base::{
     access::auth::Access,
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, JsonBody, NoBody},
     kinds::{KeyStage, SecretCipher},
-    request::body::{Nothing, parse, parse_or_empty},
     response::{
         problem::{ApiResult, Code, Problem},
-        reply::Reply,
+        typed::Json,
     },
 };
 use agora_domain::{AUDIT_LEVEL, form, people::Permission, time::Timestamp};
@@ -32,29 +31,23 @@ use crate::{
 pub fn endpoints() -> Vec<Endpoint> {
     let steps = [
         Endpoint::act(Method::POST, "/api/v2/cluster/keys/reload", "reloadKeys", reload)
-            .about("Makes every member read the keys of its configuration again, as all other steps do.")
-            .optional_body::<Nothing>(),
+            .about("Makes every member read the keys of its configuration again, as all other steps do."),
         Endpoint::act(Method::POST, "/api/v2/cluster/keys/install", "installKey", install)
-            .about("Adds the key that every member has as `keys.next_peer` to the keyring.")
-            .optional_body::<Nothing>(),
+            .about("Adds the key that every member has as `keys.next_peer` to the keyring."),
         Endpoint::act(Method::POST, "/api/v2/cluster/keys/use", "useKey", use_key)
-            .about("Replaces the key in use with an installed one, and encrypts all stored secrets again.")
-            .body::<KeyToUse>(),
+            .about("Replaces the key in use with an installed one, and encrypts all stored secrets again."),
         Endpoint::act(Method::POST, "/api/v2/cluster/keys/retire", "retireKey", retire)
-            .about("Limits a replaced key to the sessions and links that exist, or removes an unused key.")
-            .body::<KeyToRetire>(),
+            .about("Limits a replaced key to the sessions and links that exist, or removes an unused key."),
         Endpoint::act(Method::POST, "/api/v2/cluster/keys/cipher", "chooseCipher", choose_cipher)
-            .about("Chooses the cipher, and encrypts all stored secrets again.")
-            .body::<CipherChoice>(),
+            .about("Chooses the cipher, and encrypts all stored secrets again."),
         Endpoint::act(Method::POST, "/api/v2/cluster/keys/encrypt", "encryptDisks", encrypt_disks)
-            .about("Makes every node encrypt its files, by the shared setting `storage.encrypt`. It cannot be undone.")
-            .optional_body::<Nothing>(),
+            .about("Makes every node encrypt its files, by the shared setting `storage.encrypt`. It cannot be undone."),
     ];
     let read = Endpoint::get("/api/v2/cluster/keys", Access::Admin, "getKeyring", show)
         .needs(Permission::ClusterRead)
         .about("Returns the keyring, the ids of each member's keys, and the next step of a change.");
     let steps = steps.map(|step| step.needs(Permission::ClusterWrite));
-    [read].into_iter().chain(steps).map(|endpoint| endpoint.returns::<KeyringView>()).collect()
+    [read].into_iter().chain(steps).collect()
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -121,7 +114,7 @@ pub struct KeyringKeyView {
     pub since_index: Option<u64>,
 }
 
-async fn show(call: Call) -> ApiResult<Reply> {
+async fn show(call: Call) -> ApiResult<Json<KeyringView>> {
     call.require_level(AUDIT_LEVEL)?;
     let now = KeyChange::begin(&call.api, false).await?;
 
@@ -144,10 +137,13 @@ async fn show(call: Call) -> ApiResult<Reply> {
         nodes: now.members.nodes,
         secrets: now.members.secrets,
     };
-    Ok(Reply::sorted_json(&body))
+    Ok(Json::sorted(&body))
 }
 
-async fn step(mut call: Call, decide: &(dyn Fn(&mut KeyChange) -> ApiResult<()> + Sync)) -> ApiResult<Reply> {
+async fn step(
+    mut call: Call,
+    decide: &(dyn Fn(&mut KeyChange) -> ApiResult<()> + Sync),
+) -> ApiResult<Json<KeyringView>> {
     call.require_level(AUDIT_LEVEL)?;
     let mut change = KeyChange::begin(&call.api, true).await?;
     change.check_members()?;
@@ -159,32 +155,27 @@ async fn step(mut call: Call, decide: &(dyn Fn(&mut KeyChange) -> ApiResult<()> 
     show_written(call).await
 }
 
-async fn show_written(call: Call) -> ApiResult<Reply> {
+async fn show_written(call: Call) -> ApiResult<Json<KeyringView>> {
     show(call).await.map_err(Problem::after_write)
 }
 
-async fn reload(mut call: Call) -> ApiResult<Reply> {
-    let Nothing {} = parse_or_empty(&call.body().await?)?;
+async fn reload(call: Call, _: NoBody) -> ApiResult<Json<KeyringView>> {
     step(call, &|_| Ok(())).await
 }
 
-async fn install(mut call: Call) -> ApiResult<Reply> {
-    let Nothing {} = parse_or_empty(&call.body().await?)?;
+async fn install(call: Call, _: NoBody) -> ApiResult<Json<KeyringView>> {
     step(call, &|change| change.install().map(drop)).await
 }
 
-async fn use_key(mut call: Call) -> ApiResult<Reply> {
-    let KeyToUse { key_id } = parse(&call.body().await?)?;
-    step(call, &|change| change.use_key(&key_id)).await
+async fn use_key(call: Call, JsonBody(given): JsonBody<KeyToUse>) -> ApiResult<Json<KeyringView>> {
+    step(call, &|change| change.use_key(&given.key_id)).await
 }
 
-async fn retire(mut call: Call) -> ApiResult<Reply> {
-    let KeyToRetire { key_id, revoke } = parse(&call.body().await?)?;
-    step(call, &|change| change.retire(&key_id, revoke)).await
+async fn retire(call: Call, JsonBody(given): JsonBody<KeyToRetire>) -> ApiResult<Json<KeyringView>> {
+    step(call, &|change| change.retire(&given.key_id, given.revoke)).await
 }
 
-async fn encrypt_disks(mut call: Call) -> ApiResult<Reply> {
-    let Nothing {} = parse_or_empty(&call.body().await?)?;
+async fn encrypt_disks(call: Call, _: NoBody) -> ApiResult<Json<KeyringView>> {
     if backups_in_force(&call.api).keys.is_empty() {
         let advice = "backups would be plain: first set backup.key to a result of `agora keys generate`";
         return Err(Problem::new(Code::KeyChangeBlocked, advice.to_owned()));
@@ -195,10 +186,9 @@ async fn encrypt_disks(mut call: Call) -> ApiResult<Reply> {
     show_written(call).await
 }
 
-async fn choose_cipher(mut call: Call) -> ApiResult<Reply> {
-    let CipherChoice { cipher } = parse(&call.body().await?)?;
+async fn choose_cipher(call: Call, JsonBody(given): JsonBody<CipherChoice>) -> ApiResult<Json<KeyringView>> {
     step(call, &|change| {
-        change.next.cipher = cipher;
+        change.next.cipher = given.cipher;
         Ok(())
     })
     .await

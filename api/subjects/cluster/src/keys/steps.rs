@@ -5,7 +5,6 @@ use std::sync::Arc;
 use agora_actors::Consistency;
 use agora_api_base::{
     access::identity::read,
-    documents::json_text,
     keyring::KeySet,
     kinds::{KeyStage, KeyringKey, KeyringState},
     response::problem::{ApiResult, Code, Problem},
@@ -13,7 +12,7 @@ use agora_api_base::{
 };
 use agora_domain::{
     Command,
-    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    document::{DocumentBody, DocumentRequest},
     time::Timestamp,
 };
 
@@ -107,10 +106,9 @@ impl KeyChange {
     /// Returns the write, or `None` if the step was made before.
     pub fn command(mut self) -> Option<Command> {
         self.keys.wrap_into(&mut self.next);
-        let (kind, operation) = (KeyringState::KIND, DocumentOperation::Put(json_text(&self.next)));
         // The initial content has version 1.
-        let if_version = Some(self.keys.version().max(1));
-        let request = DocumentRequest { kind: kind.number, id: Some(kind.only_id()), if_version, operation };
+        let request =
+            DocumentRequest::put(KeyringState::KIND.only_id(), &self.next).if_version(self.keys.version().max(1));
         (self.next != *self.keys.state()).then_some(Command::Document(request))
     }
 

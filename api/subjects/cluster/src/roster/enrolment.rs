@@ -49,7 +49,8 @@ pub async fn enrol(api: &ApiState, new: &Enrolment) -> ApiResult<u64> {
 }
 
 async fn record(api: &ApiState, new: &Enrolment) -> ApiResult<u64> {
-    let (mut roster, version) = stored::load(api, Consistency::Linearizable).await?;
+    let loaded = stored::load(api, Consistency::Linearizable).await?;
+    let mut roster = loaded.content.clone();
     let status = api.status();
     let known = roster.nodes.iter().find(|node| node.ticket == new.ticket);
     check_address(&status, &new.peer_addr, known.map(|node| node.id))?;
@@ -74,7 +75,7 @@ async fn record(api: &ApiState, new: &Enrolment) -> ApiResult<u64> {
         replaces,
         waits_for: Some(Awaited::Contact),
     });
-    stored::save(api, &roster, version).await?;
+    stored::save(api, &loaded, &roster).await?;
     Ok(id)
 }
 
@@ -124,7 +125,7 @@ pub async fn check_may_vote(api: &ApiState, id: u64) -> ApiResult<()> {
     // Rows that have the member also have its record.
     let is_applied = api.shop.cluster().used_ids().contains(&id);
     let consistency = if is_applied { Consistency::Local } else { Consistency::Linearizable };
-    let (roster, _) = stored::load(api, consistency).await?;
+    let roster = stored::load(api, consistency).await?;
     if roster.is_reader(id) {
         return Err(conflict(format!("node {id} is a reader, and never votes: remove it, and join without --reader")));
     }

@@ -72,12 +72,12 @@ async fn round(
         return Ok(None);
     }
 
-    let (roster, version) = stored::load(api, Consistency::Local).await?;
+    let roster = stored::load(api, Consistency::Local).await?;
     let members = join_all(status.members.iter().map(|member| observe(api, status, &roster, member, watched_ms))).await;
     let seen = SeenCluster { members: &members, roster: &roster, limits: api.config.absence };
     let (progress, change) = seen.plan();
-    if progress != roster {
-        stored::save(api, &progress, version).await?;
+    if progress != roster.content {
+        stored::save(api, &roster, &progress).await?;
     }
     if change != planned {
         return Ok(change);

@@ -20,7 +20,7 @@ use tokio::time::Instant;
 
 use super::{
     host::{CachedSettings, SettingsBoard, SharedChanges, in_force, keep_former_keys, on_host, refusal, with_changes},
-    overrides,
+    overrides::{self, MemberOverride},
     stored::{OpenedSettings, SettledValues, SharedSettings, seal},
 };
 
@@ -32,9 +32,8 @@ const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 /// 400 if they are invalid, or if a member's file overrides one. 503 during an upgrade.
 pub async fn check(api: &ApiState, changes: &SharedChanges) -> ApiResult<BackupConfig> {
     require_level(api)?;
-    let overrides = overrides::of_members(api, changes).await;
-    if !overrides.is_empty() {
-        return Err(refusal(overrides.join("; ")));
+    if let Some(reason) = overrides::joined(&overrides::of_members(api, changes).await) {
+        return Err(refusal(reason));
     }
     validate(api, changes.clone()).await
 }
@@ -67,7 +66,7 @@ pub async fn commit_proposals(api: &ApiState, proposed: &SharedChanges) -> Vec<S
     }
 
     match synchronize(api).await {
-        Ok(()) => overrides::of_members(api, proposed).await,
+        Ok(()) => overrides::of_members(api, proposed).await.iter().map(MemberOverride::warning).collect(),
         Err(problem) => vec![unshared_text(proposed, &problem)],
     }
 }
@@ -125,7 +124,7 @@ fn amend(
     changes: &SharedChanges,
 ) -> ApiResult<Command> {
     if api.config.keyring.keys().missing().is_some() {
-        return Err(refusal("this node lacks the key in use: see `agora keys list`".to_owned()));
+        return Err(refusal("this node lacks the key in use: see `agora keys list`"));
     }
 
     let mut changes = changes.clone();

@@ -11,6 +11,7 @@ use agora_api_base::{
     response::problem::{ApiResult, FieldError, Problem},
     state::ApiState,
 };
+use agora_domain::ErrorText;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch::{Receiver, Sender};
@@ -132,10 +133,11 @@ pub async fn on_host<T: Send + 'static>(
     work: impl FnOnce(&dyn SettingsHost) -> Result<T, String> + Send + 'static,
 ) -> ApiResult<T> {
     let host = api.part::<SettingsBoard>().host.get().cloned();
-    let host = host.ok_or_else(|| refusal("this node shares no settings".to_owned()))?;
-    api.shop.run_blocking(move || work(&*host)).await.map_err(Problem::storage)?.map_err(refusal)
+    let host = host.ok_or_else(|| refusal("this node shares no settings"))?;
+    let result = api.shop.run_blocking(move || work(&*host)).await.map_err(Problem::storage)?;
+    result.map_err(|reason| refusal(ErrorText::verbatim(reason)))
 }
 
-pub fn refusal(reason: String) -> Box<Problem> {
+pub fn refusal(reason: impl Into<ErrorText>) -> Box<Problem> {
     Problem::invalid(FieldError::body("", "INVALID", reason))
 }

@@ -3,6 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use agora_api_base::state::ApiState;
+use agora_domain::ErrorText;
 use futures_util::future::join_all;
 use tokio::time::Instant;
 
@@ -13,6 +14,32 @@ use super::{
 
 const SERVICE: &str = "overrides";
 const ASK_TIMEOUT: Duration = Duration::from_secs(2);
+const ADVICE: &str = "run `agora config share` on its host, and remove those that remain";
+
+pub struct MemberOverride {
+    node: u64,
+    keys: String,
+}
+
+impl MemberOverride {
+    pub fn warning(&self) -> String {
+        self.text(ADVICE).to_string()
+    }
+
+    fn text(&self, advice: &str) -> ErrorText {
+        ErrorText::new("the file or environment of node {node} overrides {keys}: {advice}")
+            .with("node", self.node)
+            .with("keys", &self.keys)
+            .with("advice", advice)
+    }
+}
+
+/// Returns one error for all members. The first one gives the values, and the others follow its advice.
+pub fn joined(overrides: &[MemberOverride]) -> Option<ErrorText> {
+    let (first, others) = overrides.split_first()?;
+    let advice = others.iter().fold(ADVICE.to_owned(), |all, other| format!("{all}; {}", other.warning()));
+    Some(first.text(&advice))
+}
 
 pub fn serve(api: &ApiState, host: Arc<dyn SettingsHost>) {
     let keyring = api.config.keyring.clone();
@@ -23,15 +50,14 @@ pub fn serve(api: &ApiState, host: Arc<dyn SettingsHost>) {
     api.shop.serve_as_leader(SERVICE, Arc::new(answer));
 }
 
-/// Returns advice for each such member that responds.
-pub async fn of_members(api: &ApiState, changes: &SharedChanges) -> Vec<String> {
+/// Returns each such member that responds.
+pub async fn of_members(api: &ApiState, changes: &SharedChanges) -> Vec<MemberOverride> {
     // Nodes may be connected without TLS.
     let query = &seal(&api.config.keyring, changes).unwrap_or_default();
     let ask = |node: u64| async move {
         let reply = api.shop.ask_member(node, SERVICE, query.as_bytes(), Instant::now() + ASK_TIMEOUT).await?;
         let keys = serde_json::from_slice::<Vec<String>>(&reply).ok()?.join(", ");
-        let advice = "run `agora config share` on its host, and remove those that remain";
-        (!keys.is_empty()).then(|| format!("the file or environment of node {node} overrides {keys}: {advice}"))
+        (!keys.is_empty()).then_some(MemberOverride { node, keys })
     };
 
     let members: Vec<u64> = api.shop.cluster().status().members.iter().map(|member| member.id).collect();

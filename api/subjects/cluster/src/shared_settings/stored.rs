@@ -5,10 +5,8 @@ use std::collections::BTreeMap;
 use agora_actors::ReadView;
 use agora_api_base::{documents::json_text, keyring::Keyring, response::problem::ApiResult, vault::KeyVault};
 use agora_domain::{
-    Command, Document,
-    document::{
-        DocumentBody, DocumentKind, DocumentOperation, DocumentRequest, NoAction, TERMS_LEVEL, state::version_before,
-    },
+    Command,
+    document::{DocumentBody, DocumentKind, DocumentRequest, NoAction, Stored, TERMS_LEVEL},
     people::Permission,
 };
 use schemars::JsonSchema;
@@ -97,25 +95,19 @@ impl OpenedSettings {
     pub fn read(view: &ReadView, keyring: &Keyring) -> ApiResult<Self> {
         keyring.follow(view)?;
 
-        let id = SharedSettings::KIND.only_id();
-        let document = view.document::<SharedSettings>(id.into())?;
-        let content: SharedSettings = document.as_ref().map(Document::read).transpose()?.unwrap_or_default();
+        let Stored { content, version, .. } =
+            view.stored_or(SharedSettings::KIND.only_id(), SharedSettings::default)?;
         Ok(Self {
             values: open(keyring, content.encrypted_values.as_deref()),
             record: open(keyring, content.encrypted_record.as_deref()),
-            version: version_before(document.as_ref(), SharedSettings::KIND.number, id),
+            version,
             content,
         })
     }
 
     /// The command fails if the document has changed since it was read.
     pub fn replacement(&self, content: &SharedSettings) -> Command {
-        Command::Document(DocumentRequest {
-            kind: SharedSettings::KIND.number,
-            id: Some(SharedSettings::KIND.only_id()),
-            if_version: Some(self.version),
-            operation: DocumentOperation::Put(json_text(content)),
-        })
+        DocumentRequest::put(SharedSettings::KIND.only_id(), content).if_version(self.version).into()
     }
 
     /// A restore turns back the rows, but not the configuration. The document must be current.
