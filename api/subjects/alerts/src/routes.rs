@@ -4,15 +4,12 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use agora_api_base::{
     access::auth::Access,
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, NoBody},
     kinds::AlertLevel,
-    request::{
-        body::{Nothing, parse_or_empty},
-        parameters,
-    },
+    request::parameters,
     response::{
-        problem::{ApiResult, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Problem},
+        typed::Json,
     },
 };
 use agora_domain::{
@@ -45,25 +42,19 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/cluster/alerts", Access::Admin, "getAlerts", show)
             .needs(Permission::ClusterRead)
-            .about("Returns the active alerts, the most urgent first, with their receivers and those that have ended.")
-            .returns::<AlertOverview>(),
+            .about("Returns the active alerts, the most urgent first, with their receivers and those that have ended."),
         Endpoint::act(Method::POST, "/api/v2/cluster/alerts/{rule}/acknowledge", "acknowledgeAlert", acknowledge)
             .needs(Permission::ClusterWrite)
             .or_needs(&[Permission::StaffWrite])
             .about("Stops the reminders and the escalation of an active alert, until it gets a new instance.")
-            .describes(|name| (name == "rule").then(|| parameters::like("NodeLost", "The name of the alert's rule.")))
-            .optional_body::<Nothing>()
-            .returns::<AlertOverview>(),
+            .describes(|name| (name == "rule").then(|| parameters::like("NodeLost", "The name of the alert's rule."))),
         Endpoint::act(Method::POST, "/api/v2/cluster/alerts/test", "sendTestAlert", test)
             .needs(Permission::ClusterWrite)
             .or_needs(&[Permission::StaffWrite])
-            .about("Sends a test alert from this node to every receiver, and returns the result for each.")
-            .optional_body::<Nothing>()
-            .returns::<AlertTest>(),
+            .about("Sends a test alert from this node to every receiver, and returns the result for each."),
         Endpoint::get("/api/v2/cluster/alert-rules", Access::Admin, "listAlertRules", rules)
             .needs(Permission::ClusterRead)
-            .about("Lists all rules with their runbooks, in the language of `Accept-Language`, or else in English.")
-            .returns::<AlertRuleList>(),
+            .about("Lists all rules with their runbooks, in the language of `Accept-Language`, or else in English."),
     ]
 }
 
@@ -184,8 +175,8 @@ fn receiver_view(policy: &AlertPolicy, id: &str, last_error: Option<String>) -> 
     ReceiverView { id: id.to_owned(), name: policy.receivers[id].name.clone(), last_error }
 }
 
-async fn show(call: Call) -> ApiResult<Reply> {
-    Ok(Reply::sorted_json(&overview(&call)))
+async fn show(call: Call) -> ApiResult<Json<AlertOverview>> {
+    Ok(Json::sorted(&overview(&call)))
 }
 
 fn overview(call: &Call) -> AlertOverview {
@@ -220,17 +211,16 @@ fn paused_kinds(call: &Call) -> ApiResult<Vec<String>> {
     Ok(kinds)
 }
 
-async fn rules(call: Call) -> ApiResult<Reply> {
+async fn rules(call: Call) -> ApiResult<Json<AlertRuleList>> {
     let (policy, mut data) = (refresh_policy(&call.api), Vec::new());
     for rule in RULES.iter() {
         let runbook = runbook_view(&call, &policy, rule);
         data.push(AlertRuleView { runbook, condition: rule.condition, r#for: rule.wait, manual: rule.manual });
     }
-    Ok(Reply::json(Success::Ok, &AlertRuleList { data }))
+    Ok(Json::new(&AlertRuleList { data }))
 }
 
-async fn acknowledge(mut call: Call) -> ApiResult<Reply> {
-    parse_or_empty::<Nothing>(&call.body().await?)?;
+async fn acknowledge(call: Call, _: NoBody) -> ApiResult<Json<AlertOverview>> {
     let (name, now_ms) = (call.param("rule").to_owned(), call.api.shop.wall_ms());
     if !AlertRule::find(&name).is_some_and(|rule| board_of(&call.api).acknowledge(rule, now_ms)) {
         return Err(Problem::not_found("alert", name));
@@ -243,8 +233,7 @@ async fn acknowledge(mut call: Call) -> ApiResult<Reply> {
     show(call).await
 }
 
-async fn test(mut call: Call) -> ApiResult<Reply> {
-    parse_or_empty::<Nothing>(&call.body().await?)?;
+async fn test(call: Call, _: NoBody) -> ApiResult<Json<AlertTest>> {
     let (policy, since_ms) = (refresh_policy(&call.api), call.api.shop.wall_ms());
     let mut sending = Vec::new();
     let mut receivers = Vec::new();
@@ -264,5 +253,5 @@ async fn test(mut call: Call) -> ApiResult<Reply> {
         let view = task.await.ok();
         receivers.extend(view);
     }
-    Ok(Reply::sorted_json(&AlertTest { receivers }))
+    Ok(Json::sorted(&AlertTest { receivers }))
 }

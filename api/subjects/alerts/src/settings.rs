@@ -2,27 +2,27 @@
 
 use agora_api_base::{
     access::auth::Access,
-    documents::{self, DocumentView, json_text},
-    endpoint::{Call, Endpoint, written_document},
+    documents::{self, DocumentView},
+    endpoint::{Call, Endpoint, SentBody, written_document},
     forms::{
         Form, FormBody, RuleReader, RuleWrite,
         replace::{self, ReplacedView},
     },
     kinds::{AlertRoute, AlertRouting, NotificationChannel, PagerDutyRoute},
-    request::headers::Reading,
+    request::headers::{Expected, Reading},
     response::{
-        problem::{ApiResult, Success},
-        reply::Reply,
+        problem::ApiResult,
+        typed::{Created, Json},
     },
     state::ApiState,
     vault::KeyVault,
 };
 use agora_api_notifications::channels;
 use agora_domain::{
-    Command,
+    Command, ErrorText,
     check::Check,
     command::NAME_CHARS_MAX,
-    document::{DocumentBody, DocumentId, DocumentOperation, ListKey},
+    document::{DocumentBody, DocumentId, DocumentRequest, ListKey},
     form,
     id::PrefixedId,
     messages::Medium,
@@ -46,21 +46,15 @@ pub fn endpoints() -> Vec<Endpoint> {
     let all = [
         Endpoint::get(ROUTING, Access::Admin, "getAlertRouting", read_routing)
             .needs(Permission::ClusterRead)
-            .about("Returns who receives which alerts, beyond the defaults of the channels.")
-            .returns::<ReplacedView<AlertRouting, DisabledRules>>(),
+            .about("Returns who receives which alerts, beyond the defaults of the channels."),
         Endpoint::write(Method::PUT, ROUTING, "replaceAlertRouting", put_routing)
             .needs(Permission::ClusterWrite)
             .or_needs(&[Permission::StaffWrite])
-            .about("Replaces the routing of alerts, if `If-Match` names its version.")
-            .versioned()
-            .body::<FormBody<NewAlertRouting>>()
-            .returns::<ReplacedView<AlertRouting, DisabledRules>>(),
+            .about("Replaces the routing of alerts, if `If-Match` names its version."),
         Endpoint::write(Method::POST, SILENCES, "createAlertSilence", create_silence)
             .needs(Permission::ClusterWrite)
             .or_needs(&[Permission::StaffWrite])
-            .about("Stops the messages of some rules for a time. The end of an alert that was sent is still sent.")
-            .body::<FormBody<NewAlertSilence>>()
-            .creates::<DocumentView<AlertSilence>>(),
+            .about("Stops the messages of some rules for a time. The end of an alert that was sent is still sent."),
         documents::list::<AlertSilence>(SILENCES, "listAlertSilences", |_| Ok(ListKey::ALL))
             .needs(Permission::ClusterRead)
             .about("Lists the silences that have not ended, oldest first.")
@@ -115,22 +109,26 @@ struct NewAlertSilence {
 static ROUTING_FORM: Form<NewAlertRouting> = Form::plain();
 static SILENCE_FORM: Form<NewAlertSilence> = Form::plain();
 
-async fn read_routing(call: Call) -> ApiResult<Reply> {
+async fn read_routing(call: Call) -> ApiResult<Json<ReplacedView<AlertRouting, DisabledRules>>> {
     let rows = call.view(Reading::One).await?;
     let id = AlertRouting::KIND.only_id();
     let AlertRouting { disabled_rules, .. } = rows.content(id)?.unwrap_or_default();
-    replace::show_stored::<AlertRouting>(&rows, id, DisabledRules { disabled_rules })
+    replace::stored(&rows, id, DisabledRules { disabled_rules })
 }
 
-async fn put_routing(mut call: Call) -> ApiResult<Reply> {
-    let write = replace::receive(&mut call, AlertRouting::KIND.only_id()).await?;
+async fn put_routing(
+    call: Call,
+    expected: Expected,
+    sent: SentBody<FormBody<NewAlertRouting>>,
+) -> ApiResult<Json<ReplacedView<AlertRouting, DisabledRules>>> {
+    let write = replace::begin(&call, AlertRouting::KIND.only_id(), expected, &sent).await?;
     let command = |write: &RuleWrite| -> ApiResult<Command> {
         let routing = write.read(|reader| routing(&call.api, reader, &write.given))?;
-        write.request::<AlertRouting>(DocumentOperation::Put(json_text(&routing))).map(Command::Document)
+        write.replace_with(&routing)
     };
     let written = write.submit(&call, command).await?;
     let AlertRouting { disabled_rules, .. } = written_document(&written)?.read()?;
-    replace::show_written::<AlertRouting>(&written, DisabledRules { disabled_rules })
+    replace::written(&written, DisabledRules { disabled_rules })
 }
 
 fn routing(api: &ApiState, reader: &mut RuleReader<'_>, given: &Value) -> ApiResult<Option<AlertRouting>> {
@@ -189,17 +187,17 @@ fn check_route(reader: &mut RuleReader<'_>, at: usize, route: &mut AlertRoute) -
     Ok(())
 }
 
-async fn create_silence(mut call: Call) -> ApiResult<Reply> {
-    let write = RuleWrite::receive(&mut call, None).await?;
+async fn create_silence(
+    call: Call,
+    sent: SentBody<FormBody<NewAlertSilence>>,
+) -> ApiResult<Created<DocumentView<AlertSilence>>> {
+    let write = RuleWrite::new(&call, &sent).await?;
     let now_ms = call.api.shop.wall_ms();
     let command = |write: &RuleWrite| -> ApiResult<Command> {
         let silence = write.read(|reader| silence(reader, &write.given, now_ms))?;
-        write.request::<AlertSilence>(DocumentOperation::Create(json_text(&silence))).map(Command::Document)
+        Ok(DocumentRequest::create(&silence).into())
     };
-    let written = write.submit(&call, command).await?;
-    let document = written_document(&written)?;
-    let location = format!("{SILENCES}/{}", DocumentId::<AlertSilence>::from(document.id));
-    Ok(documents::show_written::<AlertSilence>(&written, document, Success::Created)?.at(location))
+    documents::created(&write.submit(&call, command).await?, SILENCES)
 }
 
 fn silence(reader: &mut RuleReader<'_>, given: &Value, now_ms: i64) -> ApiResult<Option<AlertSilence>> {
@@ -209,7 +207,8 @@ fn silence(reader: &mut RuleReader<'_>, given: &Value, now_ms: i64) -> ApiResult
     let new = AlertSilence { rules, label, reason, ends_at: Timestamp::clamped(now_ms.saturating_add_unsigned(ms)) };
 
     let mut check = Check::default();
-    check.require((1_000..=SILENCE_MS_MAX).contains(&ms), "/duration", "must be a duration from 1s to 30d");
+    let message = ErrorText::new("must be a duration from {min} to {max}").with("min", "1s").with("max", "30d");
+    check.require((1_000..=SILENCE_MS_MAX).contains(&ms), "/duration", message);
     check.require(!new.rules.is_empty(), "/rules", "must name at least one rule");
     check.list("/rules", &new.rules, AlertSilence::RULES_MAX);
     check.line("/reason", &new.reason, NAME_CHARS_MAX);
