@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use agora_api_base::{
     access::auth::Access,
-    documents::{self, DocumentView, json_text},
+    documents::{self, DocumentView},
     endpoint::{Call, Endpoint},
     request::{
         body::{parse, plain},
@@ -13,14 +13,14 @@ use agora_api_base::{
     },
     response::{
         page::PageView,
-        problem::{ApiResult, Code, FieldError, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, FieldError, Problem},
         schema::{about, text},
+        typed::{Created, Json},
     },
     slots::WorkSlots,
 };
 use agora_domain::{
-    Command,
+    Command, ErrorText,
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
     media::{FILE_NAME_CHARS_MAX, MediaFile},
     people::Permission,
@@ -52,13 +52,11 @@ pub fn endpoints() -> Vec<Endpoint> {
             .reads(&["name"])
             .describes(parameter)
             .body::<PictureAddress>()
-            .takes_file()
-            .creates::<DocumentView<MediaFile>>(),
+            .takes_file(),
         Endpoint::get(PATH, Access::Shop, "listFiles", list)
             .needs(Permission::CatalogRead)
             .about("Lists uploaded pictures, oldest first.")
-            .reads(&["limit", "cursor"])
-            .returns::<PageView<DocumentView<MediaFile>>>(),
+            .reads(&["limit", "cursor"]),
         documents::read::<MediaFile>(ONE, "getFile")
             .needs(Permission::CatalogRead)
             .about("Describes an uploaded picture. `/media/{hash}` returns the picture itself."),
@@ -72,8 +70,8 @@ fn parameter(name: &str) -> Option<Value> {
 }
 
 /// `GET /files`, without the photos of buyers.
-async fn list(call: Call) -> ApiResult<Reply> {
-    documents::page::<MediaFile, _>(&call, ListKey::ALL, |_, document| {
+async fn list(call: Call) -> ApiResult<Json<PageView<DocumentView<MediaFile>>>> {
+    documents::page_of::<MediaFile, _>(&call, ListKey::ALL, |_, document| {
         let file: MediaFile = document.read()?;
         Ok(file.order_id.is_none().then(|| DocumentView::with(file, document, document.index)))
     })
@@ -93,7 +91,7 @@ struct PictureAddress {
 }
 
 /// `POST /files`. Before it responds, the picture is on two nodes, or in the object store.
-async fn upload(mut call: Call) -> ApiResult<Reply> {
+async fn upload(mut call: Call) -> ApiResult<Created<DocumentView<MediaFile>>> {
     let name = call.query()?.get("name").unwrap_or_default().to_owned();
     let name = file_name(&name, |code, message| FieldError::parameter("name", code, message))?;
     let _permit = UPLOADS.try_take(&call.api).ok_or_else(|| {
@@ -109,8 +107,8 @@ async fn upload(mut call: Call) -> ApiResult<Reply> {
             None => name,
         };
         // A repeated request has the same address, but the server may send another picture by then.
-        let request = DocumentOperation::Create(json_text(&json!({"url": url, "name": name})));
-        let request = DocumentRequest { kind: MediaFile::KIND.number, id: None, if_version: None, operation: request };
+        let operation = DocumentOperation::Create(json!({"url": url, "name": name}).to_string());
+        let request = DocumentRequest::of_kind(MediaFile::KIND.number, None, operation);
         let key = call.key(&Command::Document(request))?;
         store_from_url(&call.api, &url, name, key, call.trace, call.requester()).await?
     } else {
@@ -118,20 +116,22 @@ async fn upload(mut call: Call) -> ApiResult<Reply> {
     };
     let view = DocumentView::<MediaFile>::new(&stored.document, stored.document.index)?;
     let location = format!("{PATH}/{}", DocumentId::<MediaFile>::from(stored.document.id));
-    let reply = Reply::json(Success::Created, &view).version(stored.document.version).at(location);
-    Ok(reply.written(stored.index, stored.is_replayed))
+    let reply = Created::new(&view).version(stored.document.version).at(location);
+    Ok(reply.written_at(stored.index, stored.is_replayed))
 }
 
 /// Returns the name of a file without leading and trailing spaces. `wrong` says where it was given.
-fn file_name(name: &str, wrong: impl FnOnce(&'static str, String) -> FieldError) -> ApiResult<String> {
+fn file_name(name: &str, wrong: impl FnOnce(&'static str, ErrorText) -> FieldError) -> ApiResult<String> {
     let name = name.trim();
     let chars = name.chars().count();
     if chars > FILE_NAME_CHARS_MAX {
-        let message = format!("name must have at most {FILE_NAME_CHARS_MAX} characters, has {chars}");
+        let message = ErrorText::new("name must have at most {max} characters, has {count}")
+            .with("max", FILE_NAME_CHARS_MAX)
+            .with("count", chars);
         return Err(Problem::invalid(wrong("TOO_LONG", message)));
     }
     if name.chars().any(char::is_control) {
-        return Err(Problem::invalid(wrong("INVALID", "name must have no control characters".to_owned())));
+        return Err(Problem::invalid(wrong("INVALID", ErrorText::new("name must have no control characters"))));
     }
     Ok(name.to_owned())
 }

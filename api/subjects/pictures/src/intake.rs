@@ -5,16 +5,14 @@ use std::time::Duration;
 use agora_actors::{Consistency, WriteRequest, Written};
 use agora_api_base::{
     access::identity::read,
-    documents::{self, json_text},
+    documents,
     endpoint::{Call, odd_answer, written_document},
     response::problem::{ApiResult, Code, FieldError, Problem, WasApplied},
     slots::WorkSlots,
     state::ApiState,
 };
 use agora_domain::{
-    AUDIT_LEVEL, Answer, Command, Document, KeyRef, OrderId,
-    document::{DocumentBody, DocumentOperation, DocumentRequest},
-    media::MediaFile,
+    AUDIT_LEVEL, Answer, Command, Document, ErrorText, KeyRef, OrderId, document::DocumentRequest, media::MediaFile,
     people::Requester,
 };
 use agora_media::{
@@ -71,7 +69,7 @@ pub async fn receive(call: &mut Call) -> ApiResult<Bytes> {
 pub async fn smaller_copy(api: &ApiState, picture: Bytes) -> ApiResult<Bytes> {
     media_type(&picture).map_err(|why| Problem::new(Code::UnsupportedMedia, why))?;
     let thumbnails = library(api).worker.scale(picture).await.map_err(not_scaled)?.thumbnails;
-    let too_tall = || not_scaled(NotScaled::Refused("the picture is too tall: crop it".to_owned()));
+    let too_tall = || Problem::invalid(FieldError::body("", "INVALID_PICTURE", "the picture is too tall: crop it"));
     thumbnails.into_iter().find(|copy| copy.len() <= COPY_BYTES_MAX).map(Bytes::from).ok_or_else(too_tall)
 }
 
@@ -106,12 +104,15 @@ async fn fetch(api: &ApiState, url: &str) -> ApiResult<Bytes> {
         let detail = "too many pictures are being downloaded: repeat the request";
         Problem::new(Code::Overloaded, detail).after(Duration::from_secs(2))
     })?;
-    let wrong = |why| Problem::invalid(FieldError::body("/url", "NOT_DOWNLOADED", why));
-    let picture = download(&api.config.media.downloads, url).await.map_err(wrong)?;
+    let picture = download(&api.config.media.downloads, url).await.map_err(not_downloaded)?;
     if picture.is_empty() {
-        return Err(wrong("the server sent an empty file".to_owned()));
+        return Err(not_downloaded("the server sent an empty file"));
     }
     Ok(picture)
+}
+
+fn not_downloaded(why: impl Into<ErrorText>) -> Box<Problem> {
+    Problem::invalid(FieldError::body("/url", "NOT_DOWNLOADED", why))
 }
 
 /// Stores a picture and describes it with a file, unless it has one. Afterwards, the picture survives
@@ -148,9 +149,7 @@ pub async fn store(
         is_deleting: false,
         deleted_at: None,
     };
-    let operation = DocumentOperation::Create(json_text(&file));
-    let command =
-        Command::Document(DocumentRequest { kind: MediaFile::KIND.number, id: None, if_version: None, operation });
+    let command = Command::Document(DocumentRequest::create(&file));
     let request = WriteRequest { key: key(&command)?, trace, command, requester };
     let stored = create(api, request, &file.hash, deadline).await?;
     let stored = renew(api, stored, requester).await?;

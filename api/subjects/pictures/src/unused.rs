@@ -6,22 +6,20 @@ use agora_actors::{Consistency, ReadView, StoredEntity, WriteRequest, Written};
 use agora_api_base::{
     access::{auth::Access, identity::read},
     documents::{
-        self, DocumentView, json_text,
+        self, DocumentView,
         own_writes::{accepted, write_once},
-        path_id,
     },
-    endpoint::{Call, Endpoint},
-    request::body::{Nothing, parse_or_empty},
+    endpoint::{Call, Endpoint, NoBody},
     response::{
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
+        typed::Json,
     },
     state::ApiState,
 };
 use agora_domain::{
     AUDIT_LEVEL, Command, Document,
     catalogue::Import,
-    document::{DocumentBody, DocumentOperation, DocumentRequest, ListKey},
+    document::{DocumentBody, DocumentId, DocumentRequest, ListKey},
     media::{MediaFile, PictureHash, pictures_in},
     order::Part,
     people::{Permission, Requester},
@@ -47,17 +45,15 @@ type StoredFile = (Document, MediaFile);
 pub fn endpoints() -> Vec<Endpoint> {
     let deleting = |endpoint: Endpoint| {
         let endpoint = endpoint.needs(Permission::CatalogWrite).requires(Access::Shop);
-        endpoint.may_fail_with(&[Code::InUse, Code::NotFound]).returns::<DeletedFiles>()
+        endpoint.may_fail_with(&[Code::InUse, Code::NotFound])
     };
     vec![
         Endpoint::get("/api/v2/files/unused", Access::Shop, "listUnusedFiles", list_unused)
             .needs(Permission::CatalogRead)
             .about("Counts the pictures that nothing shows and that are older than a day, and lists the largest.")
-            .reads(&["limit"])
-            .returns::<UnusedFiles>(),
+            .reads(&["limit"]),
         deleting(Endpoint::act(Method::POST, "/api/v2/files/delete-unused", "deleteUnusedFiles", delete_all))
-            .about("Deletes up to 5,000 unused pictures from all nodes, or from the object store.")
-            .optional_body::<Nothing>(),
+            .about("Deletes up to 5,000 unused pictures from all nodes, or from the object store."),
         deleting(Endpoint::act(Method::DELETE, "/api/v2/files/{file_id}", "deleteFile", delete_one))
             .about("Deletes a picture, also a recent one, unless something shows it."),
     ]
@@ -120,8 +116,7 @@ pub async fn replace(
     document: &Document,
     file: &MediaFile,
 ) -> ApiResult<Written> {
-    let (kind, operation) = (MediaFile::KIND.number, DocumentOperation::Put(json_text(file)));
-    let request = DocumentRequest { kind, id: Some(document.id), if_version: Some(document.version), operation };
+    let request = DocumentRequest::put(document.id, file).if_version(document.version);
     let request = WriteRequest { requester, ..write_once(api, Command::Document(request)) };
     let deadline = Instant::now() + Duration::from_millis(api.config.request_timeout_ms);
     accepted(api.shop.submit(request, deadline).await?)
@@ -161,7 +156,7 @@ fn with_content(document: Document) -> ApiResult<StoredFile> {
     Ok((document, file))
 }
 
-async fn list_unused(call: Call) -> ApiResult<Reply> {
+async fn list_unused(call: Call) -> ApiResult<Json<UnusedFiles>> {
     let limit = call.query()?.limit()?;
     let index = read(&call.api, Consistency::Linearizable, None).await?.index();
     let (unused, recent) = unused_files(&call.api).await?;
@@ -169,7 +164,7 @@ async fn list_unused(call: Call) -> ApiResult<Reply> {
     let show = |(document, file): StoredFile| DocumentView::with(file, &document, document.index);
     let data: Vec<_> = unused.into_iter().take(limit).map(show).collect();
     let recent: Vec<_> = recent.into_iter().take(limit).map(show).collect();
-    Ok(Reply::json(Success::Ok, &UnusedFiles { data, recent, files, bytes }).read(index, None))
+    Ok(Json::new(&UnusedFiles { data, recent, files, bytes }).read_at(index, None))
 }
 
 /// Returns the latest rows. The file of an import is compressed, so its pictures are unknown.
@@ -182,15 +177,13 @@ async fn rows_without_import(call: &Call) -> ApiResult<ReadView> {
     Ok(view)
 }
 
-async fn delete_all(mut call: Call) -> ApiResult<Reply> {
-    let Nothing {} = parse_or_empty(&call.body().await?)?;
+async fn delete_all(call: Call, _: NoBody) -> ApiResult<Json<DeletedFiles>> {
     rows_without_import(&call).await?;
     let (unused, _) = unused_files(&call.api).await?;
     delete(&call, &unused).await
 }
 
-async fn delete_one(call: Call) -> ApiResult<Reply> {
-    let id = path_id::<MediaFile>(&call)?;
+async fn delete_one(call: Call, id: DocumentId<MediaFile>) -> ApiResult<Json<DeletedFiles>> {
     let view = rows_without_import(&call).await?;
     let stored = with_content(documents::find(&view, id)?)?;
     drop(view);
@@ -208,7 +201,7 @@ async fn delete_one(call: Call) -> ApiResult<Reply> {
     delete(&call, &[stored]).await
 }
 
-async fn delete(call: &Call, unused: &[StoredFile]) -> ApiResult<Reply> {
+async fn delete(call: &Call, unused: &[StoredFile]) -> ApiResult<Json<DeletedFiles>> {
     let (mut files, mut bytes) = (0_u64, 0_u64);
     for some in unused[..unused.len().min(DELETED_MAX)].chunks(WRITES_AT_ONCE) {
         let writes: Vec<_> = some.iter().map(|stored| begin_deletion(call, stored)).collect();
@@ -221,7 +214,7 @@ async fn delete(call: &Call, unused: &[StoredFile]) -> ApiResult<Reply> {
             }
         }
     }
-    Ok(Reply::json(Success::Ok, &DeletedFiles { files, bytes, has_more: unused.len() > DELETED_MAX }))
+    Ok(Json::new(&DeletedFiles { files, bytes, has_more: unused.len() > DELETED_MAX }))
 }
 
 async fn begin_deletion(call: &Call, (document, file): &StoredFile) -> ApiResult<Written> {
