@@ -13,6 +13,7 @@ use agora_api_base::{
 };
 use agora_connectors::ProviderKeys;
 use agora_domain::{
+    ErrorText,
     command::NAME_CHARS_MAX,
     document::AUDIT_LEVEL,
     external_account::{ExternalAccount, ProviderStatus},
@@ -151,15 +152,13 @@ fn change_keys<S: ServiceFamily>(
         let value = given.as_str().unwrap_or_default().trim();
         if !fields.iter().any(|known| known.name == field) {
             let names = fields.iter().map(|known| known.name).collect::<Vec<_>>().join(", ");
-            check.wrong("/keys", "UNKNOWN_FIELD", format_args!("may only have the fields {names}"));
+            let message = ErrorText::new("may only have the fields {names}").with("names", names);
+            check.wrong("/keys", "UNKNOWN_FIELD", message);
         } else if !given.is_string() && !given.is_null() {
             check.wrong(format_args!("/keys/{field}"), "WRONG_TYPE", "must be text in quotes");
         } else if value.len() > KEY_BYTES_MAX {
-            check.wrong(
-                format_args!("/keys/{field}"),
-                "TOO_LONG",
-                format_args!("must have at most {KEY_BYTES_MAX} bytes"),
-            );
+            let message = ErrorText::new("must have at most {max} bytes").with("max", KEY_BYTES_MAX);
+            check.wrong(format_args!("/keys/{field}"), "TOO_LONG", message);
         } else if account.ids.get(&field).is_some_and(|stored| is_other_merchant(&field, stored, value)) {
             let message = "belongs to another account: disable this one and add a new one";
             check.wrong(format_args!("/keys/{field}"), "INVALID", message);
@@ -171,7 +170,7 @@ fn change_keys<S: ServiceFamily>(
     }
     for fault in account.provider.key_faults(&keys, api.shop.wall_ms()) {
         let code = if keys.0.contains_key(&fault.field) { "INVALID" } else { "REQUIRED" };
-        check.wrong(format_args!("/keys/{}", fault.field), code, format_args!("{}", fault.message));
+        check.wrong(format_args!("/keys/{}", fault.field), code, fault.message);
     }
     // Nodes of release 0.7 download no platform certificates.
     if account.provider.name() == PaymentMethod::Wechat.as_str()

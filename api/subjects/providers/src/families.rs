@@ -12,13 +12,26 @@ use agora_domain::{
     payments::ProviderAccount,
 };
 use schemars::{JsonSchema, Schema, SchemaGenerator};
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 /// The services that a check may leave untested, because only a real payment or parcel uses them.
 pub const UNPROVEN: [&str; 4] = ["CALLBACKS", "PRODUCTS", "PAYOUTS", "WAYBILLS"];
 
 /// Declares a `T` under the name and with the fields that it has in the family `S`.
-pub struct InFamily<S, T>(PhantomData<(S, T)>);
+#[derive(Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct InFamily<S, T> {
+    pub content: T,
+    #[serde(skip)]
+    family: PhantomData<S>,
+}
+
+impl<S, T> InFamily<S, T> {
+    pub fn new(content: T) -> Self {
+        Self { content, family: PhantomData }
+    }
+}
 
 impl<S: ServiceFamily, T: JsonSchema> JsonSchema for InFamily<S, T> {
     fn schema_name() -> Cow<'static, str> {

@@ -8,6 +8,7 @@ use agora_api_base::request::{
     inputs::Omittable,
 };
 use agora_domain::{
+    ErrorText,
     money::AMOUNT_MINOR_MAX,
     order::PaymentMethod,
     payments::{
@@ -66,7 +67,9 @@ pub(super) fn check_account_options(check: &mut Check, service: &str, options: &
         && (!(1..=supported.len()).contains(&scenes.len()) || scenes.iter().any(|scene| !supported.contains(scene)))
     {
         let names = supported.iter().map(|scene| scene.as_str()).collect::<Vec<_>>().join(", ");
-        let message = format_args!("must name one or more scenes of {service}: [{names}]");
+        let message = ErrorText::new("must name one or more scenes of {service}: [{names}]")
+            .with("service", service)
+            .with("names", names);
         check.wrong("/options/scenes", "INVALID", message);
     }
     for (field, is_given) in [("huabei", !options.huabei.is_empty()), ("order_codes", options.order_codes)] {
@@ -81,7 +84,7 @@ pub(super) fn check_account_options(check: &mut Check, service: &str, options: &
             check.wrong(format_args!("/options/huabei/{at}/months"), "INVALID", "is listed twice");
         }
         if !(0..=AMOUNT_MINOR_MAX).contains(&plan.min_minor) {
-            let message = format_args!("must be from 0 to {AMOUNT_MINOR_MAX}");
+            let message = ErrorText::new("must be from {min} to {max}").with("min", 0).with("max", AMOUNT_MINOR_MAX);
             check.wrong(format_args!("/options/huabei/{at}/min_minor"), "OUT_OF_RANGE", message);
         }
     }
@@ -116,17 +119,20 @@ pub(super) fn check_wechat_options(check: &mut Check, service: &str, options: &A
     }
 }
 
-fn check_app_ids(check: &mut Check, field: &str, ids: &[String], is_valid: impl Fn(&str) -> bool, message: &str) {
+fn check_app_ids(
+    check: &mut Check,
+    field: &str,
+    ids: &[String],
+    is_valid: impl Fn(&str) -> bool,
+    message: &'static str,
+) {
     if ids.len() > APPS_MAX {
-        return check.wrong(
-            format_args!("/options/{field}"),
-            "TOO_MANY",
-            format_args!("must have at most {APPS_MAX} items"),
-        );
+        let message = ErrorText::new("must have at most {max} items").with("max", APPS_MAX);
+        return check.wrong(format_args!("/options/{field}"), "TOO_MANY", message);
     }
     for (at, id) in ids.iter().enumerate() {
         if check.label(format_args!("/options/{field}/{at}"), id, APP_ID_CHARS_MAX).is_some() && !is_valid(id) {
-            check.wrong(format_args!("/options/{field}/{at}"), "INVALID", format_args!("{message}"));
+            check.wrong(format_args!("/options/{field}/{at}"), "INVALID", message);
         }
     }
 }
@@ -135,7 +141,7 @@ fn check_transfer_scene(check: &mut Check, TransferScene { scene_id, report_info
     check.label(format_args!("/options/transfer_scene/scene_id"), scene_id, SCENE_ID_CHARS_MAX);
     let path = "/options/transfer_scene/report_infos";
     if report_infos.len() > INFOS_MAX {
-        return check.wrong(format_args!("{path}"), "TOO_MANY", format_args!("must have at most {INFOS_MAX} items"));
+        return check.wrong(path, "TOO_MANY", ErrorText::new("must have at most {max} items").with("max", INFOS_MAX));
     }
     for (at, detail) in report_infos.iter().enumerate() {
         check.label(format_args!("{path}/{at}/info_type"), &detail.info_type, INFO_TYPE_CHARS_MAX);

@@ -7,6 +7,7 @@ use agora_api_base::{
     response::problem::ApiResult,
 };
 use agora_domain::{
+    ErrorText,
     app::{App, AppCapability},
     document::ListKey,
     id::PrefixedId,
@@ -57,7 +58,9 @@ fn checked(mut method: OwnPaymentMethod, reader: &mut RuleReader<'_>) -> ApiResu
         Some(code) => code.clone_into(&mut method.code),
         None => {
             let [first, last] = [1, PaymentMethod::OWN_MAX].map(|number| numbered(number).as_str());
-            reader.wrong("/code", "INVALID", format_args!("must be a free code from {first} to {last}"));
+            let message =
+                ErrorText::new("must be a free code from {first} to {last}").with("first", first).with("last", last);
+            reader.wrong("/code", "INVALID", message);
         }
     }
     Ok(method)

@@ -6,26 +6,23 @@ use agora_actors::{Consistency, ReadView, Written};
 use agora_api_base::{
     access::auth::Access,
     documents::{self, DocumentView, json_text, path_id},
-    endpoint::{Call, Endpoint, written_document},
+    endpoint::{Call, Endpoint, JsonBody, written_document},
     prometheus::MetricsPage,
-    request::{
-        body::parse,
-        headers::{self, Reading},
-    },
+    request::headers::{Expected, Reading},
     response::{
         page::PageView,
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
         schema::one_of,
         time::Time,
+        typed::{Created, Json, TypedReply},
     },
     shared::wechat_apps::sign_in_settings,
     state::ApiState,
 };
 use agora_connectors::{ProviderError, alipay_expiry_ms};
 use agora_domain::{
-    Command, Document,
-    document::{AUDIT_LEVEL, DocumentId, DocumentOperation, DocumentRequest, ListKey},
+    Document,
+    document::{AUDIT_LEVEL, DocumentId, DocumentRequest, ListKey},
     external_account::{ExternalAccount, ExternalService},
     fulfilment::CarrierService,
     order::PaymentMethod,
@@ -93,30 +90,22 @@ fn endpoints_of<S: ServiceFamily>(routes: &AccountRoutes) -> Vec<Endpoint> {
     vec![
         Endpoint::write(Method::POST, all, creating, create::<S>)
             .needs(Permission::ProvidersWrite)
-            .about("Adds an account at a provider, if its keys belong together. Secrets are never returned.")
-            .body::<InFamily<S, NewProviderAccount<S>>>()
-            .creates::<DeclaredAccount<S>>(),
+            .about("Adds an account at a provider, if its keys belong together. Secrets are never returned."),
         Endpoint::get(all, Access::Shop, listing, list::<S>)
             .needs(routes.read_permission)
             .about("Lists the accounts at providers, oldest first.")
-            .reads(&["limit", "cursor"])
-            .returns::<PageView<DeclaredAccount<S>>>(),
+            .reads(&["limit", "cursor"]),
         Endpoint::get(one, Access::Shop, reading, read::<S>)
             .needs(routes.read_permission)
-            .about("Returns an account at a provider.")
-            .returns::<DeclaredAccount<S>>(),
+            .about("Returns an account at a provider."),
         Endpoint::write(Method::PATCH, one, changing, change::<S>)
             .needs(Permission::ProvidersWrite)
-            .about("Changes or disables an account, if `If-Match` names its version. Omitted keys are kept.")
-            .versioned()
-            .body::<InFamily<PaymentMethod, ProviderAccountPatch>>()
-            .returns::<DeclaredAccount<S>>(),
+            .about("Changes or disables an account, if `If-Match` names its version. Omitted keys are kept."),
         Endpoint::act(Method::POST, its_check, checking, check::<S>)
             .needs(Permission::ProvidersWrite)
             .requires(Access::Shop)
             .about("Checks that the provider accepts the keys, with a call that moves no money.")
-            .may_fail_with(&[Code::ProviderError])
-            .returns::<ProviderAccountCheck>(),
+            .may_fail_with(&[Code::ProviderError]),
     ]
 }
 
@@ -181,60 +170,59 @@ fn show<S: ServiceFamily>(api: &ApiState, document: &Document) -> ApiResult<Prov
     })
 }
 
-fn show_written<S: ServiceFamily>(call: &Call, written: &Written, success: Success) -> ApiResult<Reply> {
+fn show_written<S: ServiceFamily, const STATUS: u16>(
+    call: &Call,
+    written: &Written,
+) -> ApiResult<TypedReply<DeclaredAccount<S>, STATUS>> {
     let document = written_document(written)?;
-    let reply = Reply::json(success, &show::<S>(&call.api, document)?);
-    Ok(reply.version(document.version).written(written.index, written.replayed))
+    let reply = TypedReply::new(&InFamily::new(show(&call.api, document)?));
+    Ok(reply.version(document.version).written(written))
 }
 
-async fn create<S: ServiceFamily>(mut call: Call) -> ApiResult<Reply> {
-    let account = parse::<NewProviderAccount<S>>(&call.body().await?)?.check(&call.api)?;
+async fn create<S: ServiceFamily>(
+    call: Call,
+    JsonBody(given): JsonBody<InFamily<S, NewProviderAccount<S>>>,
+) -> ApiResult<Created<DeclaredAccount<S>>> {
+    let account = given.content.check(&call.api)?;
     check_level(&call, &account)?;
-    let operation = DocumentOperation::Create(json_text(&account));
-    let request = DocumentRequest { kind: S::ACCOUNT_KIND.number, id: None, if_version: None, operation };
-    let written = call.write(Command::Document(request)).await.map_err(explain_second_account)?;
-    let id = DocumentId::<ExternalAccount<S>>::from(written_document(&written)?.id);
-    Ok(show_written::<S>(&call, &written, Success::Created)?.at(format!("{}/{id}", call.route())))
+    let written = call.write(DocumentRequest::create(&account)).await.map_err(explain_second_account)?;
+    Ok(show_written(&call, &written)?.at(documents::location::<ExternalAccount<S>>(&written, call.route())?))
 }
 
-async fn list<S: ServiceFamily>(call: Call) -> ApiResult<Reply> {
-    documents::page::<ExternalAccount<S>, _>(&call, ListKey::ALL, |_, document| {
-        show::<S>(&call.api, document).map(Some)
+async fn list<S: ServiceFamily>(call: Call) -> ApiResult<Json<PageView<DeclaredAccount<S>>>> {
+    documents::page_of::<ExternalAccount<S>, _>(&call, ListKey::ALL, |_, document| {
+        Ok(Some(InFamily::new(show(&call.api, document)?)))
     })
     .await
 }
 
-async fn read<S: ServiceFamily>(call: Call) -> ApiResult<Reply> {
+async fn read<S: ServiceFamily>(call: Call) -> ApiResult<Json<DeclaredAccount<S>>> {
     let view = call.view(Reading::One).await?;
     let (document, _) = find_account::<S>(&view, path_id(&call)?)?;
-    let reply = Reply::json(Success::Ok, &show::<S>(&call.api, &document)?);
-    Ok(reply.version(document.version).read(view.index(), view.staleness()))
+    let reply = Json::new(&InFamily::new(show(&call.api, &document)?));
+    Ok(reply.version(document.version).read(&view))
 }
 
 /// Keys are checked as a whole, so the patch is merged here and written for the version it was merged
 /// into.
-async fn change<S: ServiceFamily>(mut call: Call) -> ApiResult<Reply> {
-    let (id, expected) = (path_id(&call)?, headers::if_match(&call.headers)?);
-    let patch = parse::<ProviderAccountPatch>(&call.body().await?)?;
+async fn change<S: ServiceFamily>(
+    call: Call,
+    id: DocumentId<ExternalAccount<S>>,
+    expected: Expected,
+    JsonBody(given): JsonBody<InFamily<PaymentMethod, ProviderAccountPatch>>,
+) -> ApiResult<Json<DeclaredAccount<S>>> {
+    let patch = given.content;
     let (document, account) =
         find_account::<S>(&call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?, id)?;
-    let command = |version, operation| {
-        Command::Document(DocumentRequest {
-            kind: document.kind,
-            id: Some(document.id),
-            if_version: Some(version),
-            operation,
-        })
-    };
     // The fingerprint is that of the patch, because a retry may find another content. It is stored, so
     // it covers only a keyed hash of the secrets.
-    let patch_hash = json_text(&call.secret("provider account", &json_text(&patch))?);
-    let key = call.key(&command(expected.fingerprint(), DocumentOperation::Patch(patch_hash)))?;
+    let patch_hash = call.secret("provider account", &json_text(&patch))?;
+    let hashed = DocumentRequest::patch::<ExternalAccount<S>>(document.id, &patch_hash);
+    let key = call.key(&hashed.if_version(expected.fingerprint()).into())?;
     let account = patch.apply(&call.api, account)?;
     check_level(&call, &account)?;
-    let put = DocumentOperation::Put(json_text(&account));
-    let written = call.write_under(key, command(expected.choose(document.version), put)).await;
-    show_written::<S>(&call, &written.map_err(explain_second_account)?, Success::Ok)
+    let put = DocumentRequest::put(document.id, &account).if_version(expected.choose(document.version));
+    show_written(&call, &call.write_under(key, put).await.map_err(explain_second_account)?)
 }
 
 /// Nodes of release 0.7 cannot use an account with a key that they do not know.
@@ -249,14 +237,11 @@ fn explain_second_account(mut problem: Box<Problem>) -> Box<Problem> {
     problem
 }
 
-async fn check<S: ServiceFamily>(call: Call) -> ApiResult<Reply> {
+async fn check<S: ServiceFamily>(call: Call) -> ApiResult<Json<ProviderAccountCheck>> {
     let (document, account) = find_account::<S>(&call.view(Reading::One).await?, path_id(&call)?)?;
     let client = call.api.part::<ProviderRegistry>().client(&document, &account)?;
     match timeout(CHECK_TIMEOUT, S::check_keys(&client, call.api.shop.wall_ms())).await {
-        Ok(Ok(())) => Ok(Reply::json(
-            Success::Ok,
-            &ProviderAccountCheck { accepted: true, unproven: account.provider.unproven() },
-        )),
+        Ok(Ok(())) => Ok(Json::new(&ProviderAccountCheck { accepted: true, unproven: account.provider.unproven() })),
         Ok(Err(error @ ProviderError::Unavailable(_))) => {
             Err(Problem::new(Code::ProviderUnavailable, error.to_string()))
         }

@@ -4,17 +4,16 @@ use std::time::Duration;
 
 use agora_api_base::{
     access::auth::Access,
-    documents::path_id,
     endpoint::{Call, Endpoint},
     request::headers::Reading,
     response::{
-        problem::{ApiResult, Code, Success},
-        reply::Reply,
+        problem::{ApiResult, Code},
+        typed::Json,
     },
     shared::{app_clients::app_client, settings::settings_in},
 };
 use agora_connectors::{AppClient, ProviderError, WebhookSecret};
-use agora_domain::{Uid, app::App, id::PrefixedId, people::Permission, time::Timestamp};
+use agora_domain::{Uid, app::App, document::DocumentId, id::PrefixedId, people::Permission, time::Timestamp};
 use http::Method;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -36,7 +35,6 @@ pub fn endpoint() -> Endpoint {
         .requires(Access::Shop)
         .about("Sends samples with `test: true` to an app, and one with a wrong signature. Tries no refund or label.")
         .may_fail_with(&[Code::ProviderUnavailable])
-        .returns::<AppCheck>()
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -56,8 +54,7 @@ struct CheckedAppCall {
     fault: Option<String>,
 }
 
-async fn check(call: Call) -> ApiResult<Reply> {
-    let id = path_id::<App>(&call)?;
+async fn check(call: Call, id: DocumentId<App>) -> ApiResult<Json<AppCheck>> {
     let view = call.view(Reading::One).await?;
     let (app, mut client) = app_client(&call.api, &view, id.uid())?;
     let currency = settings_in(&view, &call.api.shop)?.currency;
@@ -103,7 +100,7 @@ async fn check(call: Call) -> ApiResult<Reply> {
         };
         calls.push(CheckedAppCall { r#type: "signature", fault });
     }
-    Ok(Reply::json(Success::Ok, &AppCheck { passed: calls.iter().all(|one| one.fault.is_none()), calls }))
+    Ok(Json::new(&AppCheck { passed: calls.iter().all(|one| one.fault.is_none()), calls }))
 }
 
 async fn send(

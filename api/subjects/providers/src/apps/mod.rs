@@ -7,27 +7,27 @@ use std::collections::BTreeSet;
 
 use agora_actors::Written;
 use agora_api_base::{
-    documents::{self, DocumentView, FieldChanges, json_text, path_id, show_written},
-    endpoint::{Call, Endpoint, written_document},
+    documents::{self, DocumentView, FieldChanges},
+    endpoint::{Call, Endpoint, JsonBody, NoBody, SentBody, written_document},
     request::{
-        body::{Nothing, parse, parse_or_empty},
         check::Check,
-        headers,
+        headers::Expected,
         inputs::{Label, List, Omittable},
     },
     response::{
-        problem::{ApiResult, Success},
-        reply::Reply,
+        problem::ApiResult,
+        typed::{Created, Json, TypedReply},
     },
     shared::app_clients::AppConnections,
 };
 use agora_connectors::{AddressScope, WebhookSecret};
 use agora_domain::{
-    Command,
+    ErrorText,
     app::{App, AppCapability, AppRotation, AppStatus},
     command::NAME_CHARS_MAX,
-    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
+    document::{DocumentId, DocumentRequest, ListKey},
     fulfilment::CarrierCode,
+    id::PrefixedId,
     people::Permission,
     time::Timestamp,
 };
@@ -44,14 +44,10 @@ const ROTATION_MS: i64 = 24 * 60 * 60 * 1_000;
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        Endpoint::write(Method::POST, ALL, "createApp", create)
-            .needs(Permission::ProvidersWrite)
-            .about(
-                "Adds an app. The response contains its secret, which is never shown again. The secret depends on the \
+        Endpoint::write(Method::POST, ALL, "createApp", create).needs(Permission::ProvidersWrite).about(
+            "Adds an app. The response contains its secret, which is never shown again. The secret depends on the \
                  Idempotency-Key, so use a new random one.",
-            )
-            .body::<NewApp>()
-            .creates::<AppWithSecret>(),
+        ),
         documents::list::<App>(ALL, "listApps", |_| Ok(ListKey::ALL))
             .reads(&["limit", "cursor"])
             .needs(Permission::SettingsRead)
@@ -61,15 +57,10 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Returns an app, without its secret."),
         Endpoint::write(Method::PATCH, ONE, "changeApp", change)
             .needs(Permission::ProvidersWrite)
-            .about("Changes or disables an app. Calls about earlier payments and parcels go to its new address.")
-            .versioned()
-            .body::<AppPatch>()
-            .returns::<DocumentView<App>>(),
+            .about("Changes or disables an app. Calls about earlier payments and parcels go to its new address."),
         Endpoint::write(Method::POST, "/api/v2/apps/{app_id}/rotate-secret", "rotateAppSecret", rotate)
             .needs(Permission::ProvidersWrite)
-            .about("Gives an app a new secret. For 24 hours, the previous one is valid too.")
-            .optional_body::<Nothing>()
-            .returns::<AppWithSecret>(),
+            .about("Gives an app a new secret. For 24 hours, the previous one is valid too."),
         check::endpoint(),
         protocol::endpoint(),
     ]
@@ -114,7 +105,8 @@ fn checked_url(call: &Call, check: &mut Check, text: String) -> String {
     let rules = call.api.part::<AppConnections>().client.rules();
     match rules.check_url(&text) {
         _ if text.chars().count() > URL_CHARS_MAX => {
-            check.wrong("/url", "TOO_LONG", format_args!("must have at most {URL_CHARS_MAX} characters"));
+            let message = ErrorText::new("must have at most {max} characters").with("max", URL_CHARS_MAX);
+            check.wrong("/url", "TOO_LONG", message);
         }
         Err(message) => check.wrong("/url", "INVALID", message),
         Ok(url) => {
@@ -155,18 +147,17 @@ fn new_sealed_secret(call: &Call, subject: &str) -> ApiResult<String> {
     Ok(secret.unwrap_or_default())
 }
 
-fn with_secret(call: &Call, written: &Written, success: Success) -> ApiResult<Reply> {
+fn with_secret<const STATUS: u16>(call: &Call, written: &Written) -> ApiResult<TypedReply<AppWithSecret, STATUS>> {
     let document = written_document(written)?;
     let app: App = document.read()?;
     let secret = call.api.part::<AppConnections>().secret(&app.sealed_secret)?;
 
     let view = AppWithSecret { app: DocumentView::with(app, document, written.index), secret };
-    Ok(Reply::json(success, &view).version(document.version).written(written.index, written.replayed))
+    Ok(TypedReply::new(&view).version(document.version).written(written))
 }
 
-async fn create(mut call: Call) -> ApiResult<Reply> {
-    let sent = call.body().await?;
-    let given = parse::<NewApp>(&sent)?;
+async fn create(call: Call, sent: SentBody<NewApp>) -> ApiResult<Created<AppWithSecret>> {
+    let given = sent.parse()?;
     let mut check = Check::default();
     let app = App {
         name: check.value("/name", given.name),
@@ -179,18 +170,17 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
         previous_secret_expires_at: None,
     };
 
-    let operation = DocumentOperation::Create(json_text(&check.done(Some(app))?));
-    let request = DocumentRequest { kind: App::KIND.number, id: None, if_version: None, operation };
-    let written = call.write_under(call.key_of_content(&sent)?, Command::Document(request)).await?;
-    let location = format!("{ALL}/{}", DocumentId::<App>::from(written_document(&written)?.id));
-    Ok(with_secret(&call, &written, Success::Created)?.at(location))
+    let request = DocumentRequest::create(&check.done(Some(app))?);
+    let written = call.write_under(call.key_of_content(sent.bytes())?, request).await?;
+    Ok(with_secret(&call, &written)?.at(documents::location::<App>(&written, ALL)?))
 }
 
-async fn change(mut call: Call) -> ApiResult<Reply> {
-    let id = path_id::<App>(&call)?;
-    let expected = headers::if_match(&call.headers)?;
-    let given = parse::<AppPatch>(&call.body().await?)?;
-
+async fn change(
+    call: Call,
+    id: DocumentId<App>,
+    expected: Expected,
+    JsonBody(given): JsonBody<AppPatch>,
+) -> ApiResult<Json<DocumentView<App>>> {
     let mut check = Check::default();
     let mut changes = FieldChanges::default();
     changes.read(&mut check, "name", given.name);
@@ -199,14 +189,11 @@ async fn change(mut call: Call) -> ApiResult<Reply> {
     changes.set("carriers", given.carriers.0.map(|list| checked_carriers(&mut check, list)));
     changes.set("status", given.status.0);
 
-    let patch = DocumentOperation::Patch(changes.done(check)?.into_json());
-    let written = documents::change(&call, id, Some(&expected), patch).await?;
-    show_written::<App>(&written, written_document(&written)?, Success::Ok)
+    let request = DocumentRequest::patch::<App>(id.uid(), &changes.done(check)?);
+    documents::shown(&documents::write_expected(&call, None, request, Some(&expected)).await?)
 }
 
-async fn rotate(mut call: Call) -> ApiResult<Reply> {
-    let id = path_id::<App>(&call)?;
-    parse_or_empty::<Nothing>(&call.body().await?)?;
+async fn rotate(call: Call, id: DocumentId<App>, _: NoBody) -> ApiResult<Json<AppWithSecret>> {
     let rotation = AppRotation {
         sealed_secret: new_sealed_secret(&call, &id.to_string())?,
         previous_expires_at: Timestamp::clamped(call.api.shop.wall_ms() + ROTATION_MS),
@@ -214,7 +201,6 @@ async fn rotate(mut call: Call) -> ApiResult<Reply> {
 
     // The action contains the time, so a retry is recognised by the app alone.
     let key = call.key_of_content(id.to_string().as_bytes())?;
-    let operation = DocumentOperation::Perform(json_text(&rotation));
-    let written = documents::change_under(&call, Some(key), id, None, operation).await?;
-    with_secret(&call, &written, Success::Ok)
+    let written = call.write_under(key, DocumentRequest::perform::<App>(id.uid(), &rotation)).await?;
+    with_secret(&call, &written)
 }

@@ -3,8 +3,8 @@
 
 use agora_api_base::{
     access::auth::Access,
-    endpoint::Endpoint,
-    response::{problem::Success, reply::Reply},
+    endpoint::{Call, Endpoint},
+    response::{problem::ApiResult, typed::Json},
     shared::rate_calls::read_rates,
 };
 use agora_connectors::{
@@ -98,13 +98,12 @@ pub fn samples() -> Value {
 }
 
 pub fn endpoint() -> Endpoint {
-    Endpoint::get("/api/v2/app-protocol", Access::Shop, "getAppProtocol", |_| async {
-        Ok(Reply::json(Success::Ok, &samples()))
-    })
-    .needs(Permission::SettingsRead)
-    .about(
+    Endpoint::get("/api/v2/app-protocol", Access::Shop, "getAppProtocol", read).needs(Permission::SettingsRead).about(
         "Returns a sample of each call to an app. The shop posts `{type, version, test, data}`, signed according to \
          Standard Webhooks.",
     )
-    .returns::<AppProtocol>()
+}
+
+async fn read(_: Call) -> ApiResult<Json<AppProtocol>> {
+    Ok(Json::unchecked(Json::new(&samples()).into()))
 }
