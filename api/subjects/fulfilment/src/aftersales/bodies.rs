@@ -11,7 +11,7 @@ use agora_api_base::{
     shared::items::ITEMS_MAX,
 };
 use agora_domain::{
-    SkuId,
+    ErrorText, SkuId,
     aftersales::{CASE_LINES_MAX, CaseType, EVIDENCE_MAX, NewCase, NewCaseLine},
     media::PictureHash,
     sku::QUANTITY_UNITS_MAX,
@@ -112,11 +112,10 @@ pub(super) fn check_case_lines<L, T>(
     read: impl Fn(&mut Check, usize, &L) -> Option<T>,
 ) -> Vec<(u32, T)> {
     if !(1..=CASE_LINES_MAX).contains(&lines.len()) {
-        check.wrong(
-            "/lines",
-            "WRONG_LENGTH",
-            format_args!("must have 1 to {CASE_LINES_MAX} lines, has {}", lines.len()),
-        );
+        let message = ErrorText::new("must have 1 to {max} lines, has {count}")
+            .with("max", CASE_LINES_MAX)
+            .with("count", lines.len());
+        check.wrong("/lines", "WRONG_LENGTH", message);
     }
     let mut valid = BTreeMap::new();
     for (row, line) in lines.iter().enumerate().take(CASE_LINES_MAX) {
@@ -141,11 +140,10 @@ pub(super) fn check_case_reason(check: &mut Check, reason: Option<FreeText>) -> 
 pub(super) fn check_evidence(check: &mut Check, photos: Option<GivenEvidence>) -> Vec<String> {
     let photos = photos.unwrap_or_default().0;
     if photos.len() > EVIDENCE_MAX {
-        check.wrong(
-            "/evidence",
-            "TOO_MANY",
-            format_args!("must have at most {EVIDENCE_MAX} photos, has {}", photos.len()),
-        );
+        let message = ErrorText::new("must have at most {max} photos, has {count}")
+            .with("max", EVIDENCE_MAX)
+            .with("count", photos.len());
+        check.wrong("/evidence", "TOO_MANY", message);
     }
     for (row, _) in photos.iter().enumerate().filter(|(_, hash)| PictureHash::parse(hash).is_none()) {
         check.wrong(format_args!("/evidence/{row}"), "INVALID", "must be a hash from POST /aftersales/photos");

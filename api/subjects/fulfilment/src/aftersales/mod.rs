@@ -13,7 +13,6 @@ use agora_api_base::{
     access::{auth::Access, permissions::OpenTo},
     endpoint::Endpoint,
     request::parameters,
-    response::page::PageView,
 };
 use agora_api_pictures::order_photos;
 use agora_domain::{
@@ -24,12 +23,11 @@ use http::Method;
 use serde_json::Value;
 
 use self::{
-    bodies::CaseBody,
     step_bodies::{
         AppealBody, CaseDecision, CaseNote, CaseRejection, InspectionBody, ReplacementParcel, ReturnParcelBody,
     },
-    views::{CaseView, PATH},
-    writes::{AftersaleOrPreview, step},
+    views::PATH,
+    writes::step,
 };
 
 pub fn endpoints() -> Vec<Endpoint> {
@@ -38,8 +36,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::OrdersRead)
             .open_to(OpenTo::AlsoOrderToken)
             .for_one_account()
-            .about("Returns the units of an order that can be in a new after-sales case, and what they are worth.")
-            .returns::<returnable::ReturnableView>(),
+            .about("Returns the units of an order that can be in a new after-sales case, and what they are worth."),
         Endpoint::write(Method::POST, "/api/v2/aftersales/photos", "uploadCasePhoto", photos::upload)
             .needs(Permission::AftersalesWrite)
             .open_to(OpenTo::AlsoOrderToken)
@@ -51,9 +48,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::AftersalesWrite)
             .open_to(OpenTo::AlsoOrderToken)
             .about("Requests a refund, a return, an exchange or a compensation, or previews the request.")
-            .reads(&["dry_run"])
-            .body::<CaseBody>()
-            .creates::<AftersaleOrPreview<'_>>(),
+            .reads(&["dry_run"]),
         Endpoint::get(PATH, Access::Shop, "listAftersales", reads::list)
             .needs(Permission::OrdersRead)
             .open_to(OpenTo::AlsoOrderToken)
@@ -71,14 +66,12 @@ pub fn endpoints() -> Vec<Endpoint> {
                 "limit",
                 "cursor",
             ])
-            .describes(list_parameter)
-            .returns::<PageView<CaseView>>(),
+            .describes(list_parameter),
         Endpoint::get("/api/v2/aftersales/{aftersale_id}", Access::Shop, "getAftersale", reads::one)
             .needs(Permission::OrdersRead)
             .open_to(OpenTo::AlsoOrderToken)
             .for_one_account()
-            .about("Returns an after-sales case with its history.")
-            .returns::<CaseView>(),
+            .about("Returns an after-sales case with its history."),
     ];
     all.extend(steps().into_iter().chain(settings::endpoints()));
     all
@@ -104,54 +97,44 @@ fn steps() -> [Endpoint; 10] {
         })
         .needs(Permission::AftersalesWrite)
         .about("Approves a request: refunds it, or waits for the goods. An exchange reserves its replacement.")
-        .reads(&["dry_run"])
-        .optional_body::<CaseDecision>(),
+        .reads(&["dry_run"]),
         step("/api/v2/aftersales/{aftersale_id}/reject", "rejectAftersale", CaseRejection::read)
             .needs(Permission::AftersalesWrite)
-            .about("Rejects a request, or inspected goods, which then leave the stock again.")
-            .body::<CaseRejection>(),
+            .about("Rejects a request, or inspected goods, which then leave the stock again."),
         step("/api/v2/aftersales/{aftersale_id}/appeal", "appealAftersale", AppealBody::read)
             .needs(Permission::AftersalesWrite)
             .open_to(OpenTo::AlsoOrderToken)
-            .about("Requests a rejected case again. This is possible once.")
-            .body::<AppealBody>(),
+            .about("Requests a rejected case again. This is possible once."),
         step("/api/v2/aftersales/{aftersale_id}/cancel", "cancelAftersale", |body| {
             CaseNote::read(body, CaseStep::Cancel)
         })
         .needs(Permission::AftersalesWrite)
         .open_to(OpenTo::AlsoOrderToken)
-        .about("Withdraws a request before any goods are sent.")
-        .optional_body::<CaseNote>(),
+        .about("Withdraws a request before any goods are sent."),
         step("/api/v2/aftersales/{aftersale_id}/buyer-ship", "sendReturn", ReturnParcelBody::read)
             .needs(Permission::AftersalesWrite)
             .open_to(OpenTo::AlsoOrderToken)
-            .about("Records that the buyer has sent the goods.")
-            .body::<ReturnParcelBody>(),
+            .about("Records that the buyer has sent the goods."),
         step("/api/v2/aftersales/{aftersale_id}/receive", "receiveReturn", |body| {
             CaseNote::read(body, CaseStep::Receive)
         })
         .needs(Permission::ShipmentsWrite)
-        .about("Records that the returned goods have arrived. They are not in stock yet.")
-        .optional_body::<CaseNote>(),
+        .about("Records that the returned goods have arrived. They are not in stock yet."),
         step("/api/v2/aftersales/{aftersale_id}/inspect", "inspectReturn", InspectionBody::read)
             .needs(Permission::ShipmentsWrite)
-            .about("Counts returned units as good, damaged or lost, and adds them to the stock.")
-            .body::<InspectionBody>(),
+            .about("Counts returned units as good, damaged or lost, and adds them to the stock."),
         step("/api/v2/aftersales/{aftersale_id}/refund", "refundAftersale", |body| {
             CaseDecision::read(body, CaseStep::Refund)
         })
         .needs(Permission::AftersalesWrite)
         .about("Refunds inspected goods, also instead of exchanging them, or retries a failed refund.")
-        .reads(&["dry_run"])
-        .optional_body::<CaseDecision>(),
+        .reads(&["dry_run"]),
         step("/api/v2/aftersales/{aftersale_id}/ship-replacement", "shipReplacement", ReplacementParcel::read)
             .needs(Permission::ShipmentsWrite)
             .about("Ships the replacement for inspected goods, and refunds a lower price.")
-            .reads(&["dry_run"])
-            .body::<ReplacementParcel>(),
+            .reads(&["dry_run"]),
         step("/api/v2/aftersales/{aftersale_id}/close", "closeAftersale", |body| CaseNote::read(body, CaseStep::Close))
             .needs(Permission::AftersalesWrite)
-            .about("Closes a finished case, or one whose goods will not arrive.")
-            .optional_body::<CaseNote>(),
+            .about("Closes a finished case, or one whose goods will not arrive."),
     ]
 }

@@ -5,12 +5,13 @@ use std::sync::Arc;
 use agora_actors::ReadView;
 use agora_api_base::{
     access::auth::Principal,
-    documents::{find, merged_page, path_id},
+    documents::{find, merged_page_of},
     endpoint::Call,
     request::headers::{self, Reading},
     response::{
-        problem::{ApiResult, Problem, Success},
-        reply::Reply,
+        page::PageView,
+        problem::{ApiResult, Problem},
+        typed::Json,
     },
     shared::approvals::approval_rules,
 };
@@ -40,22 +41,21 @@ pub fn own_orders(call: &Call, view: &ReadView, id: OrderId) -> ApiResult<Vec<Ar
     if is_own { Ok(orders) } else { Err(Problem::not_found(OrderId::KIND, id.number())) }
 }
 
-pub async fn one(call: Call) -> ApiResult<Reply> {
-    let id = path_id(&call)?;
+pub async fn one(call: Call, id: DocumentId<Aftersale>) -> ApiResult<Json<CaseView>> {
     let view = call.view(Reading::One).await?;
     let (mut case, document) = own_case(&call, &view, id)?;
     let stored = case.clone();
     bring_up_to_date(&call, &view, &mut case, &document)?;
     // The version does not cover the amounts and flags that are not stored yet.
     let reply = if case == stored && headers::has_already(&call.headers, document.version) {
-        Reply::not_modified(document.version)
+        Json::not_modified(document.version)
     } else {
-        Reply::json(Success::Ok, &show(&call, &view, case, &document)?).version(document.version)
+        Json::new(&show(&call, &view, case, &document)?).version(document.version)
     };
-    Ok(reply.read(view.index(), view.staleness()))
+    Ok(reply.read(&view))
 }
 
-pub async fn list(call: Call) -> ApiResult<Reply> {
+pub async fn list(call: Call) -> ApiResult<Json<PageView<CaseView>>> {
     let query = call.query()?;
     let statuses = query.read_choices("status_in", &CaseStatus::ALL, CaseStatus::as_str)?;
     let types = query.read_choices("type_in", &CaseType::ALL, CaseType::as_str)?;
@@ -78,7 +78,7 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
         _ if statuses.is_empty() => vec![ListKey::ALL],
         _ => statuses.iter().copied().map(Aftersale::with_status).collect(),
     };
-    merged_page::<Aftersale, _>(&call, &keys, newest_first, |view, document| {
+    merged_page_of::<Aftersale, _>(&call, &keys, newest_first, |view, document| {
         let mut case: Aftersale = document.read()?;
         bring_up_to_date(&call, view, &mut case, document)?;
         let is_selected = call.may_use_order(case.order_id, case.customer_id)

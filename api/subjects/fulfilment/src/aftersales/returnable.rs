@@ -8,9 +8,9 @@ use agora_api_base::{
     request::headers::Reading,
     response::{
         money::MoneyView,
-        problem::{ApiResult, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Problem},
         text::Text,
+        typed::Json,
     },
     shared::entry_views::EnteredView,
 };
@@ -102,14 +102,13 @@ struct ExchangeChoice {
     in_stock: bool,
 }
 
-pub async fn respond(call: Call) -> ApiResult<Reply> {
-    let id = call.order_in_path()?;
+pub async fn respond(call: Call, id: OrderId) -> ApiResult<Json<ReturnableView>> {
     let view = call.view(Reading::One).await?;
     call.require_level(FULFILMENT_LEVEL)?;
     call.price_basket(CHOICES_MAX, move |call| show_returnable(call, &view, id)).await
 }
 
-fn show_returnable(call: &Call, view: &ReadView, id: OrderId) -> ApiResult<Reply> {
+fn show_returnable(call: &Call, view: &ReadView, id: OrderId) -> ApiResult<Json<ReturnableView>> {
     let orders = own_orders(call, view, id)?;
     let rules = call.api.shop.rules()?;
     let (order, mut lines) = (&orders[0], Vec::new());
@@ -143,7 +142,7 @@ fn show_returnable(call: &Call, view: &ReadView, id: OrderId) -> ApiResult<Reply
     let withheld = orders.last().and_then(|first| first.withheld()).map(MoneyView::from);
     let withdrawal = revocable(call, view, &orders, &lines)?;
     let body = ReturnableView { order_no: id.number(), window, withheld, lines, withdrawal };
-    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+    Ok(Json::new(&body).read(view))
 }
 
 fn revocable(

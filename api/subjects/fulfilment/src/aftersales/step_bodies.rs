@@ -1,6 +1,7 @@
 //! The bodies of a case's steps.
 
 use agora_api_base::{
+    endpoint::{OptionalSentBody, SentBody},
     request::{
         body::parse_or_empty,
         check::Check,
@@ -36,8 +37,8 @@ pub struct CaseNote {
 }
 
 impl CaseNote {
-    pub fn read(body: &[u8], step: CaseStep) -> NotedStep {
-        noted(Check::default(), Some(step), parse_or_empty::<Self>(body)?.note, None)
+    pub fn read(body: &OptionalSentBody<Self>, step: CaseStep) -> NotedStep {
+        noted(Check::default(), Some(step), body.parse()?.note, None)
     }
 }
 
@@ -55,8 +56,8 @@ pub struct CaseDecision {
 }
 
 impl CaseDecision {
-    pub fn read(body: &[u8], step: fn(RefundTerms) -> CaseStep) -> NotedStep {
-        let (mut check, Self { amount, shipping, expected_amount, note }) = (Check::default(), parse_or_empty(body)?);
+    pub fn read(body: &OptionalSentBody<Self>, step: fn(RefundTerms) -> CaseStep) -> NotedStep {
+        let (mut check, Self { amount, shipping, expected_amount, note }) = (Check::default(), body.parse()?);
         let amount = check.value("/amount", amount);
         noted(check, Some(step(RefundTerms { amount, shipping })), note, expected_amount)
     }
@@ -71,9 +72,9 @@ pub struct CaseRejection {
 }
 
 impl CaseRejection {
-    pub fn read(body: &[u8]) -> NotedStep {
+    pub fn read(body: &SentBody<Self>) -> NotedStep {
         let mut check = Check::default();
-        let reason = check_case_reason(&mut check, parse_or_empty::<Self>(body)?.reason);
+        let reason = check_case_reason(&mut check, parse_or_empty::<Self>(body.bytes())?.reason);
         Ok((CaseStep::Reject, check.done(reason)?, None))
     }
 }
@@ -88,8 +89,8 @@ pub struct AppealBody {
 }
 
 impl AppealBody {
-    pub fn read(body: &[u8]) -> NotedStep {
-        let (mut check, Self { reason, evidence }) = (Check::default(), parse_or_empty(body)?);
+    pub fn read(body: &SentBody<Self>) -> NotedStep {
+        let (mut check, Self { reason, evidence }) = (Check::default(), parse_or_empty(body.bytes())?);
         let (reason, evidence) = (check_case_reason(&mut check, reason), check_evidence(&mut check, evidence));
         Ok((CaseStep::Appeal { evidence }, check.done(reason)?, None))
     }
@@ -106,8 +107,8 @@ pub struct ReturnParcelBody {
 }
 
 impl ReturnParcelBody {
-    pub fn read(body: &[u8]) -> NotedStep {
-        let (mut check, Self { carrier, tracking_no }) = (Check::default(), parse_or_empty(body)?);
+    pub fn read(body: &SentBody<Self>) -> NotedStep {
+        let (mut check, Self { carrier, tracking_no }) = (Check::default(), parse_or_empty(body.bytes())?);
         let carrier = check.parsed(format_args!("/carrier"), &carrier);
         let tracking_no = check.parsed(format_args!("/tracking_no"), &tracking_no);
         let (carrier, tracking_no) = check.done(carrier.zip(tracking_no))?;
@@ -143,8 +144,9 @@ struct InspectedLine {
 }
 
 impl InspectionBody {
-    pub fn read(body: &[u8]) -> NotedStep {
-        let (mut check, Self { disposition, lines, location_id, note }) = (Check::default(), parse_or_empty(body)?);
+    pub fn read(body: &SentBody<Self>) -> NotedStep {
+        let (mut check, Self { disposition, lines, location_id, note }) =
+            (Check::default(), parse_or_empty(body.bytes())?);
         let findings = match (disposition, lines) {
             (Some(all), None) => Some(Findings::All(all)),
             (None, Some(lines)) => {
@@ -186,9 +188,9 @@ pub struct ReplacementParcel {
 }
 
 impl ReplacementParcel {
-    pub fn read(body: &[u8]) -> NotedStep {
+    pub fn read(body: &SentBody<Self>) -> NotedStep {
         let (mut check, ReplacementParcel { carrier, tracking_no, location_id, expected_amount, note }) =
-            (Check::default(), parse_or_empty(body)?);
+            (Check::default(), parse_or_empty(body.bytes())?);
         let carrier = check.parsed(format_args!("/carrier"), &carrier);
         let tracking_no = tracking_no.and_then(|text| check.parsed(format_args!("/tracking_no"), &text));
         let location = check.value("/location_id", location_id);

@@ -1,14 +1,14 @@
 //! Opening a case, its steps, and their previews.
 
-use agora_actors::{CaseError, Consistency, ReadView};
+use agora_actors::{CaseError, Consistency, ReadView, Written};
 use agora_api_base::{
     access::identity,
-    documents::path_id,
-    endpoint::{Call, Endpoint, written_document},
-    request::{body::parse, headers::Reading},
+    documents::location,
+    endpoint::{Call, Endpoint, SentBody, written_document},
+    request::headers::Reading,
     response::{
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
+        typed::{Created, Json},
     },
     shared::approvals::{approval_rules, local_approval_rules, own_approval},
 };
@@ -53,9 +53,9 @@ fn asks_for_dry_run(call: &Call) -> ApiResult<bool> {
     Ok(call.query()?.read("dry_run", "true or false", |text| text.parse().ok())? == Some(true))
 }
 
-pub async fn open(mut call: Call) -> ApiResult<Reply> {
+pub async fn open(call: Call, sent: ApiResult<SentBody<CaseBody>>) -> ApiResult<Created<AftersaleOrPreview<'static>>> {
     let is_dry_run = asks_for_dry_run(&call)?;
-    let request = parse::<CaseBody>(&call.body().await?)?.into_request(is_dry_run)?;
+    let request = sent?.parse()?.into_request(is_dry_run)?;
     if request.ignore_window && !is_manager(&call) {
         return Err(Problem::new(Code::Forbidden, "ignore_window needs the permission refunds:write"));
     }
@@ -64,11 +64,12 @@ pub async fn open(mut call: Call) -> ApiResult<Reply> {
     }
     call.check_order(request.order).await?;
     call.check_guest_enabled(request.order).await?;
-    let (id, reply) = write(&call, CaseCommand::Open(request), Success::Created).await?;
-    Ok(reply.at(format!("{PATH}/{id}")))
+    let (written, view) = write(&call, CaseCommand::Open(request)).await?;
+    let reply = Created::new(&AftersaleOrPreview::Stored(&view)).version(written_document(&written)?.version);
+    Ok(reply.written(&written).at(location::<Aftersale>(&written, PATH)?))
 }
 
-async fn preview(call: &Call, request: &NewCase) -> ApiResult<Reply> {
+async fn preview(call: &Call, request: &NewCase) -> ApiResult<Created<AftersaleOrPreview<'static>>> {
     let view = call.view(Reading::One).await?;
     call.require_level(FULFILMENT_LEVEL)?;
     let (orders, rules) = (own_orders(call, &view, request.order)?, call.api.shop.rules()?);
@@ -84,7 +85,7 @@ async fn preview(call: &Call, request: &NewCase) -> ApiResult<Reply> {
         dry_run: true,
         at_index: view.index(),
     };
-    Ok(Reply::json(Success::Created, &AftersaleOrPreview::Preview(&preview)).read(view.index(), view.staleness()))
+    Ok(Created::new(&AftersaleOrPreview::Preview(&preview)).read(&view))
 }
 
 /// Checks that an agent has the units that a case would take back from a restock.
@@ -100,10 +101,14 @@ fn check_agent_stock(view: &ReadView, order: &Order, case: &Aftersale) -> ApiRes
 }
 
 /// Returns the endpoint of the step that `read` finds in a body.
-pub fn step(path: &'static str, operation: &'static str, read: fn(&[u8]) -> NotedStep) -> Endpoint {
-    let endpoint = Endpoint::write(Method::POST, path, operation, move |mut call: Call| async move {
-        let (id, is_dry_run) = (path_id::<Aftersale>(&call)?, asks_for_dry_run(&call)?);
-        let (step, note, expected) = read(&call.body().await?)?;
+pub fn step<B: JsonSchema + 'static, const IS_OPTIONAL: bool>(
+    path: &'static str,
+    operation: &'static str,
+    read: fn(&SentBody<B, IS_OPTIONAL>) -> NotedStep,
+) -> Endpoint {
+    let handler = move |call: Call, id: DocumentId<Aftersale>, sent: ApiResult<SentBody<B, IS_OPTIONAL>>| async move {
+        let is_dry_run = asks_for_dry_run(&call)?;
+        let (step, note, expected) = read(&sent?)?;
         check_caller(&call, id, &step).await?;
         if is_dry_run {
             return preview_step(&call, id, &step).await;
@@ -112,13 +117,14 @@ pub fn step(path: &'static str, operation: &'static str, read: fn(&[u8]) -> Note
             Some(expected_amount) => CaseCommand::StepAtAmount { case: id.uid(), step, note, expected_amount },
             None => CaseCommand::Step { case: id.uid(), step, note },
         };
-        Ok(write(&call, command, Success::Ok).await?.1)
-    });
-    endpoint.returns::<CaseView>()
+        let (written, view) = write(&call, command).await?;
+        Ok(Json::new(&view).version(written_document(&written)?.version).written(&written))
+    };
+    Endpoint::write(Method::POST, path, operation, handler)
 }
 
 /// Responds with the case in its present status, but with the amounts and flags of a step.
-async fn preview_step(call: &Call, id: DocumentId<Aftersale>, step: &CaseStep) -> ApiResult<Reply> {
+async fn preview_step(call: &Call, id: DocumentId<Aftersale>, step: &CaseStep) -> ApiResult<Json<CaseView>> {
     let view = call.view(Reading::One).await?;
     let (mut case, document) = own_case(call, &view, id)?;
     let orders = own_orders(call, &view, case.order_id)?;
@@ -129,7 +135,7 @@ async fn preview_step(call: &Call, id: DocumentId<Aftersale>, step: &CaseStep) -
     let rules = call.api.shop.rules()?;
     view.add_present_flags(id.uid(), &mut case, rules.pricing.set())?;
     let shown = CaseView::new(call, &view, &approval_rules(call, &view)?, case, &document, document.index)?;
-    Ok(Reply::json(Success::Ok, &shown).read(view.index(), view.staleness()))
+    Ok(Json::new(&shown).read(&view))
 }
 
 /// Checks that the case is a buyer's own, not the approver's, and within the limit for support. The
@@ -166,16 +172,11 @@ fn sender(call: &Call) -> String {
     if call.caller.is_buyer() { BUYER.to_owned() } else { call.principal().public_name() }
 }
 
-async fn write(call: &Call, command: CaseCommand, success: Success) -> ApiResult<(DocumentId<Aftersale>, Reply)> {
+async fn write(call: &Call, command: CaseCommand) -> ApiResult<(Written, CaseView)> {
     let request = AftersaleRequest { by: sender(call), is_manager: is_manager(call), command };
     let rules = local_approval_rules(call).await?;
     let written = call.write(Command::Aftersale(Box::new(request))).await?;
     let document = written_document(&written)?;
     let view = CaseView::new(call, &call.api.shop.read_local()?, &rules, document.read()?, document, written.index)?;
-    Ok((
-        document.id.into(),
-        Reply::json(success, &AftersaleOrPreview::Stored(&view))
-            .version(document.version)
-            .written(written.index, written.replayed),
-    ))
+    Ok((written, view))
 }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use agora_api_base::{
     documents::{
-        self, json_text,
+        self,
         own_writes::{accepted, write_once},
     },
     response::problem::ApiResult,
@@ -14,7 +14,7 @@ use agora_api_pictures::intake::smaller_copy;
 use agora_connectors::{CarrierClient, ProviderError};
 use agora_domain::{
     Command, OrderId,
-    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
+    document::{DocumentId, DocumentRequest},
     fulfilment::{LabelCopy, Shipment},
     time::Timestamp,
 };
@@ -69,12 +69,7 @@ impl LinkedLabel {
             data: BASE64_STANDARD.encode(&self.file),
             expires_at: Timestamp::from_s(api.shop.wall_s() + KEPT_S),
         };
-        let request = DocumentRequest {
-            kind: LabelCopy::KIND.number,
-            id: Some(LabelCopy::id_of(&self.link)),
-            if_version: None,
-            operation: DocumentOperation::Put(json_text(&copy)),
-        };
+        let request = DocumentRequest::put(LabelCopy::id_of(&self.link), &copy);
         let write = write_once(api, Command::Document(request));
         accepted(api.shop.submit(write, deadline).await?).map(drop)
     }

@@ -13,10 +13,7 @@ use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
     request::headers::Reading,
-    response::{
-        problem::{ApiResult, Success},
-        reply::Reply,
-    },
+    response::{problem::ApiResult, typed::Json},
 };
 use agora_domain::{
     fulfilment::{CarrierService, KNOWN_CARRIERS},
@@ -30,8 +27,7 @@ pub use callbacks::write_metrics;
 pub fn endpoints() -> Vec<Endpoint> {
     let known = Endpoint::get("/api/v2/carriers", Access::Shop, "listCarriers", list_known)
         .needs(Permission::OrdersRead)
-        .about("Lists the carriers that can be tracked automatically. A shipment may also name any other.")
-        .returns::<CarriersView>();
+        .about("Lists the carriers that can be tracked automatically. A shipment may also name any other.");
     [vec![known, callbacks::endpoint()], tracking::endpoints(), printing::endpoints(), packing::endpoints()].concat()
 }
 
@@ -54,7 +50,7 @@ struct CarrierView {
     issues_waybills: bool,
 }
 
-async fn list_known(call: Call) -> ApiResult<Reply> {
+async fn list_known(call: Call) -> ApiResult<Json<CarriersView>> {
     let view = call.view(Reading::Many).await?;
     let mut data = Vec::new();
     for carrier in KNOWN_CARRIERS {
@@ -69,5 +65,5 @@ async fn list_known(call: Call) -> ApiResult<Reply> {
             issues_waybills: service(false).is_some(),
         });
     }
-    Ok(Reply::json(Success::Ok, &CarriersView { data }).read(view.index(), view.staleness()))
+    Ok(Json::new(&CarriersView { data }).read(&view))
 }

@@ -16,7 +16,7 @@ use agora_api_base::{
     shared::settings::settings_in,
 };
 use agora_domain::{
-    Order, OrderId, SkuId, catalogue::Product, fields::FieldEntry, fulfilment::Tracking, id::PrefixedId,
+    ErrorText, Order, OrderId, SkuId, catalogue::Product, fields::FieldEntry, fulfilment::Tracking, id::PrefixedId,
     order::LineUnits, people::Permission, sku::LocationId, stock::units_of,
 };
 use agora_papers::{ParcelPapers, PickedLine, PickingList, packing_slips, picking_list};
@@ -196,7 +196,7 @@ async fn collect<T: Send + 'static>(call: &Call, view: ReadView, finish: fn(Pack
     let (query, must_be) = (call.query()?, format!("1 to {ORDERS_MAX} numbers of orders, separated by commas"));
     let ids = query.read_list("order_nos", &must_be, |text| OrderId::parse_number_or_id(text).ok())?;
     if !(1..=ORDERS_MAX).contains(&ids.len()) {
-        let message = format!("order_nos must be {must_be}");
+        let message = ErrorText::new("order_nos must be {rule}").with("rule", must_be);
         return Err(Problem::invalid(FieldError::parameter("order_nos", "INVALID", message)));
     }
     let location = query.location()?;

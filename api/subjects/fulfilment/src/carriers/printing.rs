@@ -6,7 +6,7 @@ use agora_actors::spawn_blocking;
 use agora_api_base::{
     access::auth::Access,
     config::ApiConfig,
-    documents::{self, path_id},
+    documents,
     endpoint::{Call, Endpoint},
     parts::Part,
     request::{headers::Reading, parameters},
@@ -17,6 +17,7 @@ use agora_api_base::{
     },
 };
 use agora_domain::{
+    ErrorText,
     document::DocumentId,
     fulfilment::{Shipment, Tracking, TrackingReport},
     id::PrefixedId,
@@ -59,12 +60,15 @@ impl Part for NodeFonts {
 pub fn endpoints() -> Vec<Endpoint> {
     let one = |path, operation, kind| {
         let query: &[&str] = if kind == PaperKind::Label { &["language", "layout"] } else { &["language"] };
-        Endpoint::get(path, Access::Shop, operation, move |call| print_one(call, kind)).reads(query)
+        Endpoint::get(path, Access::Shop, operation, move |call: Call, id: DocumentId<Shipment>| {
+            print(call, vec![id], kind)
+        })
+        .reads(query)
     };
     let many = |path, operation, kind| {
         let query: &[&str] =
             if kind == PaperKind::Label { &["ids", "language", "layout"] } else { &["ids", "language"] };
-        Endpoint::get(path, Access::Shop, operation, move |call| print_many(call, kind)).reads(query)
+        Endpoint::get(path, Access::Shop, operation, move |call: Call| print_many(call, kind)).reads(query)
     };
     [
         one(LABEL, "printLabel", PaperKind::Label)
@@ -113,8 +117,7 @@ pub(super) fn parameter(name: &str) -> Option<Value> {
     })
 }
 
-async fn order_label(call: Call) -> ApiResult<Reply> {
-    let id = path_id(&call)?;
+async fn order_label(call: Call, id: DocumentId<Shipment>) -> ApiResult<Reply> {
     let (tracking, service) = current(&call, id).await?;
     if let (None, Some(service)) = (tracking.tracking_no, service.or(tracking.service)) {
         call.write_once(track(id.uid(), TrackingReport::CallNow(service))).await?;
@@ -122,16 +125,12 @@ async fn order_label(call: Call) -> ApiResult<Reply> {
     print(call, vec![id], PaperKind::Label).await
 }
 
-async fn print_one(call: Call, kind: PaperKind) -> ApiResult<Reply> {
-    let id = path_id(&call)?;
-    print(call, vec![id], kind).await
-}
-
 async fn print_many(call: Call, kind: PaperKind) -> ApiResult<Reply> {
     let must_be = format!("1 to {SHIPMENTS_MAX} ids of shipments, separated by commas");
     let ids = call.query()?.read_list("ids", &must_be, |text| DocumentId::parse_prefixed(text).ok())?;
     if !(1..=SHIPMENTS_MAX).contains(&ids.len()) {
-        return Err(Problem::invalid(FieldError::parameter("ids", "INVALID", format!("ids must be {must_be}"))));
+        let message = ErrorText::new("ids must be {rule}").with("rule", must_be);
+        return Err(Problem::invalid(FieldError::parameter("ids", "INVALID", message)));
     }
     print(call, ids, kind).await
 }

@@ -3,17 +3,16 @@
 use agora_actors::{Consistency, Written};
 use agora_api_base::{
     access::{auth::Access, permissions::OpenTo},
-    documents::{self, path_id},
-    endpoint::{Call, Endpoint, written_document},
+    documents,
+    endpoint::{Call, Endpoint, JsonBody, OptionalBody, written_document},
     request::{
-        body::{parse, parse_or_empty},
         check::Check,
         headers::Reading,
         inputs::{FreeText, GivenTime},
     },
     response::{
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
+        typed::Json,
     },
 };
 use agora_domain::{
@@ -39,22 +38,16 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::OrdersRead)
             .open_to(OpenTo::AlsoOrderToken)
             .for_one_account()
-            .about("Returns the status of a parcel and its events, oldest first.")
-            .returns::<TrackingView>(),
+            .about("Returns the status of a parcel and its events, oldest first."),
         Endpoint::write(Method::POST, PATH, "refreshTracking", refresh)
             .needs(Permission::ShipmentsWrite)
-            .about("Makes the next call to the parcel's tracking service now. Its result follows.")
-            .returns::<TrackingView>(),
+            .about("Makes the next call to the parcel's tracking service now. Its result follows."),
         Endpoint::write(Method::POST, "/api/v2/shipments/{shipment_id}/events", "addTrackingEvent", add_event)
             .needs(Permission::ShipmentsWrite)
-            .about("Adds a tracking event by hand. The delivery of its last parcel delivers the order.")
-            .body::<NewTrackingEvent>()
-            .returns::<TrackingView>(),
+            .about("Adds a tracking event by hand. The delivery of its last parcel delivers the order."),
         Endpoint::write(Method::POST, "/api/v2/shipments/{shipment_id}/void", "voidTracking", void)
             .needs(Permission::ShipmentsWrite)
-            .about("Records that a parcel has not left: frees its number, cancels its waybill, keeps its order open.")
-            .optional_body::<ShipmentVoiding>()
-            .returns::<TrackingView>(),
+            .about("Records that a parcel has not left: frees its number, cancels its waybill, keeps its order open."),
     ]
 }
 
@@ -117,13 +110,13 @@ pub async fn call_now(call: &Call, id: DocumentId<Shipment>) -> ApiResult<Comman
     Ok(track(id.uid(), TrackingReport::CallNow(service)))
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
+async fn read(call: Call) -> ApiResult<Json<TrackingView>> {
     let view = call.view(Reading::One).await?;
-    Ok(show(&call, &own_shipment(&call, &view)?.0)?.read(view.index(), view.staleness()))
+    Ok(show(&call, &own_shipment(&call, &view)?.0)?.read(&view))
 }
 
-async fn refresh(call: Call) -> ApiResult<Reply> {
-    let command = call_now(&call, path_id(&call)?).await?;
+async fn refresh(call: Call, id: DocumentId<Shipment>) -> ApiResult<Json<TrackingView>> {
+    let command = call_now(&call, id).await?;
     show_written(&call, &call.write(command).await?)
 }
 
@@ -138,9 +131,11 @@ async fn earliest_event_ms(call: &Call, id: DocumentId<Shipment>) -> ApiResult<O
     Ok(view.order(shipment.order_id)?.map(|order| order.created_ms()))
 }
 
-async fn add_event(mut call: Call) -> ApiResult<Reply> {
-    let id = path_id::<Shipment>(&call)?;
-    let given = parse::<NewTrackingEvent>(&call.body().await?)?;
+async fn add_event(
+    call: Call,
+    id: DocumentId<Shipment>,
+    JsonBody(given): JsonBody<NewTrackingEvent>,
+) -> ApiResult<Json<TrackingView>> {
     let report = given.check(earliest_event_ms(&call, id).await?, call.api.shop.wall_ms())?;
     show_written(&call, &call.write(track(id.uid(), report)).await?)
 }
@@ -152,9 +147,11 @@ struct ShipmentVoiding {
     description: Option<FreeText<{ TrackingEvent::DESCRIPTION_CHARS_MAX }>>,
 }
 
-async fn void(mut call: Call) -> ApiResult<Reply> {
-    let id = path_id::<Shipment>(&call)?;
-    let given: ShipmentVoiding = parse_or_empty(&call.body().await?)?;
+async fn void(
+    call: Call,
+    id: DocumentId<Shipment>,
+    OptionalBody(given): OptionalBody<ShipmentVoiding>,
+) -> ApiResult<Json<TrackingView>> {
     let mut check = Check::default();
     let description = check.read("/description", given.description.unwrap_or_default());
 
@@ -162,11 +159,11 @@ async fn void(mut call: Call) -> ApiResult<Reply> {
     show_written(&call, &call.write(track(id.uid(), report)).await?)
 }
 
-fn show(call: &Call, document: &Document) -> ApiResult<Reply> {
+fn show(call: &Call, document: &Document) -> ApiResult<Json<TrackingView>> {
     let Shipment { tracking, .. } = document.read()?;
-    Ok(Reply::json(Success::Ok, &TrackingView::new(document.id, tracking, call.caller)))
+    Ok(Json::new(&TrackingView::new(document.id, tracking, call.caller)))
 }
 
-fn show_written(call: &Call, written: &Written) -> ApiResult<Reply> {
-    Ok(show(call, written_document(written)?)?.written(written.index, written.replayed))
+fn show_written(call: &Call, written: &Written) -> ApiResult<Json<TrackingView>> {
+    Ok(show(call, written_document(written)?)?.written(written))
 }

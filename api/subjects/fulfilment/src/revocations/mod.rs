@@ -7,10 +7,9 @@ mod views;
 use agora_actors::Consistency;
 use agora_api_base::{
     access::{auth::Access, identity::read, permissions::OpenTo},
-    documents::{find, json_text, path_id, sorted_page},
-    endpoint::{Call, Endpoint},
+    documents::{find, json_text, sorted_page_of},
+    endpoint::{Call, Endpoint, NoBody, OptionalBody},
     request::{
-        body::{Nothing, parse_or_empty},
         check::Check,
         headers::Reading,
         inputs::{FreeText, Label},
@@ -18,15 +17,15 @@ use agora_api_base::{
     },
     response::{
         page::PageView,
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
+        typed::Json,
     },
     shared::{items::ITEMS_MAX, order_lines::LineUnitsBody},
 };
 use agora_domain::{
     OrderId, Uid,
     aftersales::{BUYER, OrderRevocation, RevocationDoubt, RevocationStatus},
-    document::ListKey,
+    document::{DocumentId, ListKey},
     id::PrefixedId,
     people::Permission,
 };
@@ -35,7 +34,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use self::{
-    statements::{NewRevocation, RevocationReceived, RevokedLines, check_ordered, checked_lines, draft},
+    statements::{check_ordered, checked_lines, draft},
     views::{RevocationView, shown, write},
 };
 
@@ -45,48 +44,36 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about(
                 "Takes a consumer's withdrawal without a sign-in. The response never shows whether the order exists.",
             )
-            .body::<NewRevocation>()
-            .may_fail_with(&[Code::NotReturnable])
-            .starts::<RevocationReceived>(),
+            .may_fail_with(&[Code::NotReturnable]),
         Endpoint::write(Method::POST, "/api/v2/orders/{order_no}/revoke", "revokeOrder", statements::from_order)
             .needs(Permission::RefundsWrite)
             .open_to(OpenTo::AlsoOrderToken)
             .about("Withdraws from an order or some of its units. Staff record a withdrawal that came by letter.")
-            .optional_body::<RevokedLines>()
-            .may_fail_with(&[Code::NotReturnable])
-            .creates::<RevocationView>(),
+            .may_fail_with(&[Code::NotReturnable]),
         Endpoint::write(Method::POST, "/api/v2/orders/{order_no}/confirm-revocation", "confirmRevocation", confirm)
             .needs(Permission::RefundsWrite)
             .open_to(OpenTo::AlsoOrderToken)
-            .about("Confirms that the buyer has sent a withdrawal from the public form, which can then stop the order.")
-            .optional_body::<Nothing>()
-            .returns::<RevocationView>(),
+            .about(
+                "Confirms that the buyer has sent a withdrawal from the public form, which can then stop the order.",
+            ),
         Endpoint::write(Method::POST, "/api/v2/orders/{order_no}/keep", "keepOrder", keep)
             .needs(Permission::AftersalesWrite)
             .open_to(OpenTo::AlsoOrderToken)
-            .about("Closes an unconfirmed withdrawal from the public form, because the buyer keeps the order.")
-            .optional_body::<Nothing>()
-            .returns::<RevocationView>(),
+            .about("Closes an unconfirmed withdrawal from the public form, because the buyer keeps the order."),
         Endpoint::get("/api/v2/revocations", Access::Shop, "listRevocations", list)
             .needs(Permission::OrdersRead)
             .about("Lists the withdrawals of consumers, newest first.")
             .reads(&["order_no", "open", "limit", "cursor"])
-            .describes(|name| (name == "open").then(|| parameters::switch("1 selects those that wait for staff.")))
-            .returns::<PageView<RevocationView>>(),
+            .describes(|name| (name == "open").then(|| parameters::switch("1 selects those that wait for staff."))),
         Endpoint::get("/api/v2/revocations/{order_revocation_id}", Access::Shop, "getRevocation", one)
             .needs(Permission::OrdersRead)
-            .about("Returns a consumer's withdrawal.")
-            .returns::<RevocationView>(),
+            .about("Returns a consumer's withdrawal."),
         Endpoint::write(Method::POST, "/api/v2/revocations/{order_revocation_id}/accept", "acceptRevocation", accept)
             .needs(Permission::RefundsWrite)
-            .about("Gives an open withdrawal its effect, even if it is late or has excepted products.")
-            .optional_body::<RevocationAcceptance>()
-            .returns::<RevocationView>(),
+            .about("Gives an open withdrawal its effect, even if it is late or has excepted products."),
         Endpoint::write(Method::POST, "/api/v2/revocations/{order_revocation_id}/close", "closeRevocation", close)
             .needs(Permission::AftersalesWrite)
-            .about("Closes an open withdrawal without a further effect.")
-            .optional_body::<RevocationClosing>()
-            .returns::<RevocationView>(),
+            .about("Closes an open withdrawal without a further effect."),
     ]
 }
 
@@ -109,25 +96,26 @@ struct RevocationClosing {
     reply: Option<FreeText<1_000>>,
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
+async fn list(call: Call) -> ApiResult<Json<PageView<RevocationView>>> {
     let only_open = call.query()?.read_switch("open", "withdrawals that wait for staff")?;
     let by_status = if only_open { OrderRevocation::OPEN } else { ListKey::ALL };
     let key = call.order_in_query()?.map_or(by_status, OrderRevocation::of_order);
-    sorted_page::<OrderRevocation, _>(&call, key, true, |_, document| {
+    sorted_page_of::<OrderRevocation, _>(&call, key, true, |_, document| {
         document.keys.contains(&by_status).then(|| shown(&call, document)).transpose()
     })
     .await
 }
 
-async fn one(call: Call) -> ApiResult<Reply> {
-    let id = path_id::<OrderRevocation>(&call)?;
+async fn one(call: Call, id: DocumentId<OrderRevocation>) -> ApiResult<Json<RevocationView>> {
     let view = call.view(Reading::One).await?;
-    Ok(Reply::json(Success::Ok, &shown(&call, &find(&view, id)?)?).read(view.index(), view.staleness()))
+    Ok(Json::new(&shown(&call, &find(&view, id)?)?).read(&view))
 }
 
-async fn accept(mut call: Call) -> ApiResult<Reply> {
-    let id = path_id::<OrderRevocation>(&call)?;
-    let given = parse_or_empty::<RevocationAcceptance>(&call.body().await?)?;
+async fn accept(
+    call: Call,
+    id: DocumentId<OrderRevocation>,
+    OptionalBody(given): OptionalBody<RevocationAcceptance>,
+) -> ApiResult<Json<RevocationView>> {
     let mut check = Check::default();
     let number = check.read("/order_no", given.order_no);
     let number = check.done(number)?;
@@ -164,10 +152,8 @@ async fn accept(mut call: Call) -> ApiResult<Reply> {
     write(&call, &request, Some(id.uid()), &next).await
 }
 
-/// Returns the statement that waits for the buyer of the order in the path.
-async fn unconfirmed(call: &mut Call) -> ApiResult<(Uid, OrderRevocation)> {
-    let order = call.order_in_path()?;
-    let Nothing {} = parse_or_empty(&call.body().await?)?;
+/// Returns the statement that waits for the buyer of the order.
+async fn unconfirmed(call: &Call, order: OrderId) -> ApiResult<(Uid, OrderRevocation)> {
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     call.own_order(view.order(order)?).ok_or_else(|| Problem::not_found(OrderId::KIND, order.number()))?;
 
@@ -178,22 +164,24 @@ async fn unconfirmed(call: &mut Call) -> ApiResult<(Uid, OrderRevocation)> {
     waiting.ok_or_else(|| Problem::new(Code::InvalidTransition, "no withdrawal from this order waits"))
 }
 
-async fn confirm(mut call: Call) -> ApiResult<Reply> {
-    let (id, mut next) = unconfirmed(&mut call).await?;
+async fn confirm(call: Call, order: OrderId, _: NoBody) -> ApiResult<Json<RevocationView>> {
+    let (id, mut next) = unconfirmed(&call, order).await?;
     next.confirm();
-    write(&call, &format!("confirm {}", call.order_in_path()?), Some(id), &next).await
+    write(&call, &format!("confirm {order}"), Some(id), &next).await
 }
 
-async fn keep(mut call: Call) -> ApiResult<Reply> {
-    let (id, stored) = unconfirmed(&mut call).await?;
+async fn keep(call: Call, order: OrderId, _: NoBody) -> ApiResult<Json<RevocationView>> {
+    let (id, stored) = unconfirmed(&call, order).await?;
     let decided_by = Some(if call.caller.is_buyer() { BUYER.to_owned() } else { call.principal().public_name() });
     let next = OrderRevocation { status: RevocationStatus::Closed, decided_by, ..stored };
-    write(&call, &format!("keep {}", call.order_in_path()?), Some(id), &next).await
+    write(&call, &format!("keep {order}"), Some(id), &next).await
 }
 
-async fn close(mut call: Call) -> ApiResult<Reply> {
-    let id = path_id::<OrderRevocation>(&call)?;
-    let given = parse_or_empty::<RevocationClosing>(&call.body().await?)?;
+async fn close(
+    call: Call,
+    id: DocumentId<OrderRevocation>,
+    OptionalBody(given): OptionalBody<RevocationClosing>,
+) -> ApiResult<Json<RevocationView>> {
     let mut check = Check::default();
     let note = check.read("/note", given.note.unwrap_or_default());
     let reply = check.value("/reply", given.reply.unwrap_or_default()).trim().to_owned();

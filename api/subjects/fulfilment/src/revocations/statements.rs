@@ -11,17 +11,16 @@ use agora_api_base::{
     access::identity::read,
     config::ApiConfig,
     documents::json_text,
-    endpoint::Call,
+    endpoint::{Call, OptionalBody, SentBody},
     parts::Part,
     request::{
-        body::{parse, parse_or_empty},
         check::Check,
         inputs::{FreeText, Label},
     },
     response::{
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
         time::Time,
+        typed::{Accepted, Created},
     },
     shared::{
         buyers::{check_buyer_email, language::accepted_language},
@@ -95,9 +94,12 @@ pub struct RevokedLines {
     lines: Option<Vec<LineUnitsBody>>,
 }
 
-pub async fn from_form(mut call: Call) -> ApiResult<Reply> {
+pub async fn from_form(
+    call: Call,
+    sent: ApiResult<SentBody<NewRevocation>>,
+) -> ApiResult<Accepted<RevocationReceived>> {
     call.count_write()?;
-    let given = parse::<NewRevocation>(&call.body().await?)?;
+    let given = sent?.parse()?;
     let mut check = Check::default();
     let name = check.value("/name", given.name);
     let stated_no = check.value("/order_no", given.order_no);
@@ -130,7 +132,7 @@ pub async fn from_form(mut call: Call) -> ApiResult<Reply> {
     if !is_retry {
         store(&call, KeyRef { hash: call.api.new_trace(), fingerprint: 0 }, None, &statement).await?;
     }
-    Ok(Reply::json(Success::Accepted, &RevocationReceived { received_at: Time(now_ms) }))
+    Ok(Accepted::new(&RevocationReceived { received_at: Time(now_ms) }))
 }
 
 /// Decides whether a statement from the public form needs the confirmation of the order's buyer.
@@ -162,9 +164,11 @@ fn weigh_sender(
     Ok(())
 }
 
-pub async fn from_order(mut call: Call) -> ApiResult<Reply> {
-    let id = call.order_in_path()?;
-    let given = parse_or_empty::<RevokedLines>(&call.body().await?)?;
+pub async fn from_order(
+    call: Call,
+    id: OrderId,
+    OptionalBody(given): OptionalBody<RevokedLines>,
+) -> ApiResult<Created<RevocationView>> {
     let lines = checked_lines(given.lines.as_deref())?;
 
     let view = read(&call.api, Consistency::Linearizable, None).await?;

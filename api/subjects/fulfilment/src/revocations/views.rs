@@ -2,17 +2,14 @@
 
 use agora_actors::Written;
 use agora_api_base::{
-    documents::{DocumentView, json_text},
+    documents::DocumentView,
     endpoint::{Call, written_document},
-    response::{
-        problem::{ApiResult, Success},
-        reply::Reply,
-    },
+    response::{problem::ApiResult, typed::TypedReply},
 };
 use agora_domain::{
-    Command, Document, KeyRef, OrderId, Uid,
+    Document, KeyRef, OrderId, Uid,
     aftersales::{OrderRevocation, RevocationDoubt},
-    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    document::DocumentRequest,
     people::Permission,
 };
 use schemars::JsonSchema;
@@ -65,28 +62,30 @@ pub fn shown(call: &Call, document: &Document) -> ApiResult<RevocationView> {
 }
 
 /// Creates or decides a withdrawal. `request` identifies a retry, whose content may have other deadlines.
-pub async fn write(call: &Call, request: &str, id: Option<Uid>, content: &OrderRevocation) -> ApiResult<Reply> {
+pub async fn write<const STATUS: u16>(
+    call: &Call,
+    request: &str,
+    id: Option<Uid>,
+    content: &OrderRevocation,
+) -> ApiResult<TypedReply<RevocationView, STATUS>> {
     let written = store(call, call.key_of_content(request.as_bytes())?, id, content).await?;
-    let success = if id.is_some() { Success::Ok } else { Success::Created };
-
     let document = written_document(&written)?;
-    Ok(Reply::json(success, &shown(call, document)?).version(document.version).written(written.index, written.replayed))
+    Ok(TypedReply::new(&shown(call, document)?).version(document.version).written(&written))
 }
 
 /// An addition or an agent's balance can refuse after the order has agreed. A consumer's statement is then
 /// stored without an effect, under a second key that a retry finds too.
 pub async fn store(call: &Call, key: KeyRef, id: Option<Uid>, content: &OrderRevocation) -> ApiResult<Written> {
-    let command = |content: &OrderRevocation| {
-        let json = json_text(content);
-        let operation = if id.is_some() { DocumentOperation::Perform(json) } else { DocumentOperation::Create(json) };
-        Command::Document(DocumentRequest { kind: OrderRevocation::KIND.number, id, if_version: None, operation })
+    let request = |content: &OrderRevocation| match id {
+        Some(id) => DocumentRequest::perform::<OrderRevocation>(id, content),
+        None => DocumentRequest::create(content),
     };
 
-    match call.write_under(key, command(content)).await {
+    match call.write_under(key, request(content)).await {
         Err(refusal) if refusal.log_index.is_some() && content.decided_by.is_none() => {
             let mut referred = content.clone();
             referred.refer(RevocationDoubt::Elsewhere);
-            call.write_under(KeyRef { hash: !key.hash, ..key }, command(&referred)).await
+            call.write_under(KeyRef { hash: !key.hash, ..key }, request(&referred)).await
         }
         result => result,
     }

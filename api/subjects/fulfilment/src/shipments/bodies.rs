@@ -12,7 +12,7 @@ use agora_api_base::{
     },
 };
 use agora_domain::{
-    Uid,
+    ErrorText, Uid,
     fulfilment::{NewShipment, ShipmentRequest},
     sku::LocationId,
 };
@@ -55,11 +55,8 @@ impl ParcelBody {
 
         let named = self.additions.unwrap_or_default();
         if named.0.len() > ITEMS_MAX {
-            check.wrong(
-                format_args!("{at}/additions"),
-                "WRONG_LENGTH",
-                format_args!("must have at most {ITEMS_MAX} numbers"),
-            );
+            let message = ErrorText::new("must have at most {max} numbers").with("max", ITEMS_MAX);
+            check.wrong(format_args!("{at}/additions"), "WRONG_LENGTH", message);
             return None;
         }
         let additions = check.value(format_args!("{at}/additions"), named);
@@ -87,7 +84,9 @@ impl ParcelBatchBody {
     pub fn into_requests(self, by: &str) -> ApiResult<Vec<ShipmentRequest>> {
         let (mut check, count) = (Check::default(), self.shipments.len());
         if !(1..=BATCH_SHIPMENTS_MAX).contains(&count) {
-            let message = format_args!("must have 1 to {BATCH_SHIPMENTS_MAX} shipments, has {count}");
+            let message = ErrorText::new("must have 1 to {max} shipments, has {count}")
+                .with("max", BATCH_SHIPMENTS_MAX)
+                .with("count", count);
             check.wrong("/shipments", "WRONG_LENGTH", message);
             return Ok(check.done(None)?);
         }

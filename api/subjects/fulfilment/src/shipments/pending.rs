@@ -7,11 +7,11 @@ use agora_api_base::{
     request::{cursor::Cursor, headers::Reading, parameters, query::LIMIT_MAX},
     response::{
         page::PageView,
-        problem::{ApiResult, Success},
-        reply::Reply,
+        problem::ApiResult,
         schema::{about, whole},
         text::Text,
         time::Time,
+        typed::Json,
     },
     shared::entry_views::EnteredView,
 };
@@ -95,17 +95,17 @@ fn added_items(call: &Call, rows: &ReadView, first: &Order, policies: &SkuPolici
     Ok(items)
 }
 
-pub async fn all(call: Call) -> ApiResult<Reply> {
+pub async fn all(call: Call) -> ApiResult<Json<PageView<PendingOrderView<'static>>>> {
     respond(&call, 0).await
 }
 
-pub async fn late(call: Call) -> ApiResult<Reply> {
+pub async fn late(call: Call) -> ApiResult<Json<PageView<PendingOrderView<'static>>>> {
     let hours = call.query()?.read_given("hours", "a whole number from 0 to 65535", |text| text.parse().ok())?;
     respond(&call, hours.unwrap_or(LATE_HOURS_DEFAULT)).await
 }
 
 /// Lists the orders that have waited for at least `hours`.
-async fn respond(call: &Call, hours: u16) -> ApiResult<Reply> {
+async fn respond(call: &Call, hours: u16) -> ApiResult<Json<PageView<PendingOrderView<'static>>>> {
     let query = call.query()?;
     let (limit, location, cursor) = (query.limit()?, query.location()?, call.cursor(&query, call.route())?);
     let rows = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
@@ -141,7 +141,7 @@ async fn respond(call: &Call, hours: u16) -> ApiResult<Reply> {
     }
     let next_cursor = last.filter(|_| has_more).map(|last| call.api.cursors.seal(call.route(), last));
     let body = PageView { data, has_more, next_cursor, as_of_index: rows.index() };
-    Ok(Reply::json(Success::Ok, &body).read(rows.index(), rows.staleness()))
+    Ok(Json::new(&body).read(&rows))
 }
 
 /// Returns the next orders whose status allows a shipment, and whether there are more.

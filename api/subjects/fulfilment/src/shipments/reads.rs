@@ -2,12 +2,13 @@
 
 use agora_actors::ReadView;
 use agora_api_base::{
-    documents::{find, merged_page, path_id},
+    documents::{find, merged_page_of, path_id},
     endpoint::Call,
     request::headers::{self, Reading},
     response::{
-        problem::{ApiResult, FieldError, Problem, Success},
-        reply::Reply,
+        page::PageView,
+        problem::{ApiResult, FieldError, Problem},
+        typed::Json,
     },
 };
 use agora_domain::{
@@ -32,18 +33,18 @@ pub fn own_shipment(call: &Call, rows: &ReadView) -> ApiResult<(Document, Shipme
     Ok((document, shipment))
 }
 
-pub async fn one(call: Call) -> ApiResult<Reply> {
+pub async fn one(call: Call) -> ApiResult<Json<ParcelView>> {
     let rows = call.view(Reading::One).await?;
     let (document, shipment) = own_shipment(&call, &rows)?;
     let reply = if headers::has_already(&call.headers, document.version) {
-        Reply::not_modified(document.version)
+        Json::not_modified(document.version)
     } else {
-        Reply::json(Success::Ok, &ParcelView::read(&call, &rows, shipment, &document)?).version(document.version)
+        Json::new(&ParcelView::read(&call, &rows, shipment, &document)?).version(document.version)
     };
-    Ok(reply.read(rows.index(), rows.staleness()))
+    Ok(reply.read(&rows))
 }
 
-pub async fn list(call: Call) -> ApiResult<Reply> {
+pub async fn list(call: Call) -> ApiResult<Json<PageView<ParcelView>>> {
     let query = call.query()?;
     let statuses = query.read_choices("status_in", &TrackingStatus::ALL, TrackingStatus::as_str)?;
     let number = query.read_given("tracking_no", "a tracking number", |text| text.parse::<TrackingNo>().ok())?;
@@ -58,7 +59,7 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
         (.., []) => vec![ListKey::ALL],
         _ => statuses.iter().copied().map(Shipment::with_status).collect(),
     };
-    merged_page::<Shipment, _>(&call, &keys, true, |rows, document| {
+    merged_page_of::<Shipment, _>(&call, &keys, true, |rows, document| {
         let shipment: Shipment = document.read()?;
         let is_selected = call.may_use_order(shipment.order_id, shipment.customer_id)
             && (statuses.is_empty() || statuses.contains(&shipment.tracking.status))

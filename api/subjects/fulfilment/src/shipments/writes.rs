@@ -2,15 +2,16 @@
 
 use agora_actors::Written;
 use agora_api_base::{
-    documents::path_id,
-    endpoint::{Call, written_document},
-    request::{body::parse, check::Check, fingerprint::fingerprint_of_all},
+    documents::location,
+    endpoint::{Call, JsonBody, written_document},
+    request::{check::Check, fingerprint::fingerprint_of_all},
     response::{
-        problem::{ApiResult, ProblemView, Success, WasApplied},
-        reply::Reply,
+        problem::{ApiResult, ProblemView, WasApplied},
+        typed::{Created, Json, TypedReply},
     },
 };
 use agora_domain::{Command, KeyRef, document::DocumentId, fulfilment::Shipment, id::PrefixedId};
+use http::StatusCode;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -40,23 +41,28 @@ struct ShipmentResult<'a> {
     problem: Option<ProblemView<'a>>,
 }
 
-pub async fn create(mut call: Call) -> ApiResult<Reply> {
+pub async fn create(call: Call, JsonBody(given): JsonBody<ParcelBody>) -> ApiResult<Created<ParcelView>> {
     let mut check = Check::default();
-    let request = parse::<ParcelBody>(&call.body().await?)?.read(&mut check, "", &call.principal().public_name());
+    let request = given.read(&mut check, "", &call.principal().public_name());
     let written = call.write(Command::Shipment(Box::new(check.done(request)?))).await?;
-    let id = DocumentId::<Shipment>::from(written_document(&written)?.id);
-    Ok(show(&call, &written, Success::Created)?.at(format!("{PATH}/{id}")))
+    Ok(show(&call, &written)?.at(location::<Shipment>(&written, PATH)?))
 }
 
-pub async fn correct(mut call: Call) -> ApiResult<Reply> {
-    let id = path_id::<Shipment>(&call)?.uid();
-    let request = parse::<ShipmentCorrection>(&call.body().await?)?.into_request(id)?;
-    show(&call, &call.write(Command::Shipment(Box::new(request))).await?, Success::Ok)
+pub async fn correct(
+    call: Call,
+    id: DocumentId<Shipment>,
+    JsonBody(given): JsonBody<ShipmentCorrection>,
+) -> ApiResult<Json<ParcelView>> {
+    let request = given.into_request(id.uid())?;
+    show(&call, &call.write(Command::Shipment(Box::new(request))).await?)
 }
 
 /// Each parcel is a transaction with a key of its own, so a retry continues where the batch stopped.
-pub async fn create_many(mut call: Call) -> ApiResult<Reply> {
-    let requests = parse::<ParcelBatchBody>(&call.body().await?)?.into_requests(&call.principal().public_name())?;
+pub async fn create_many(
+    call: Call,
+    JsonBody(given): JsonBody<ParcelBatchBody>,
+) -> ApiResult<Json<ShipmentResults<'static>>> {
+    let requests = given.into_requests(&call.principal().public_name())?;
     let commands: Vec<Command> = requests.into_iter().map(Box::new).map(Command::Shipment).collect();
     let (hash, fingerprint) = (call.key(&commands[0])?.hash, fingerprint_of_all(&commands));
     let (mut results, mut index, mut replayed) = (Vec::new(), 0, false);
@@ -80,12 +86,12 @@ pub async fn create_many(mut call: Call) -> ApiResult<Reply> {
     }
 
     let results = results.iter().map(|result| ShipmentResult {
-        status: result.as_ref().err().map_or(Success::Created.status(), |problem| problem.code.status()).as_u16(),
+        status: result.as_ref().err().map_or(StatusCode::CREATED, |problem| problem.code.status()).as_u16(),
         shipment: result.as_ref().ok(),
         problem: result.as_ref().err().map(|problem| problem.view(PATH, call.trace, &call.language)),
     });
     let body = ShipmentResults { results: results.collect(), log_index: index };
-    Ok(Reply::json(Success::Ok, &body).written(index, replayed))
+    Ok(Json::new(&body).written_at(index, replayed))
 }
 
 fn view(call: &Call, written: &Written) -> ApiResult<ParcelView> {
@@ -93,7 +99,7 @@ fn view(call: &Call, written: &Written) -> ApiResult<ParcelView> {
     Ok(ParcelView::new(call, document.read()?, document, written.index))
 }
 
-fn show(call: &Call, written: &Written, success: Success) -> ApiResult<Reply> {
-    let reply = Reply::json(success, &view(call, written)?).version(written_document(written)?.version);
-    Ok(reply.written(written.index, written.replayed))
+fn show<const STATUS: u16>(call: &Call, written: &Written) -> ApiResult<TypedReply<ParcelView, STATUS>> {
+    let reply = TypedReply::new(&view(call, written)?).version(written_document(written)?.version);
+    Ok(reply.written(written))
 }
