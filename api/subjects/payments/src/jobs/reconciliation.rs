@@ -7,7 +7,6 @@
 use std::{sync::Arc, time::Duration};
 
 use agora_api_base::{
-    documents::json_text,
     response::problem::{ApiResult, Code, Problem},
     state::ApiState,
 };
@@ -15,7 +14,7 @@ use agora_domain::{
     Command, Document,
     app::AppStatus,
     command::TEXT_CHARS_MAX,
-    document::{DocumentBody, DocumentOperation, DocumentRequest, ListKey},
+    document::{DocumentRequest, ListKey},
     external_account::ProviderStatus,
     id::PrefixedId,
     order::PaymentMethod,
@@ -141,8 +140,7 @@ async fn compare_next(api: &ApiState, provider: PaymentMethod) -> ApiResult<()> 
     }
     let error = problem.map(|problem| problem.detail.chars().take(TEXT_CHARS_MAX).collect());
     let postpone = ReconciliationAction::Postpone { error, now_ms: api.shop.wall_ms() };
-    let operation = DocumentOperation::Perform(json_text(&postpone));
-    let request = DocumentRequest { kind: Reconciliation::KIND.number, id: Some(id), if_version, operation };
+    let request = DocumentRequest::perform::<Reconciliation>(id, &postpone).if_version(if_version);
     submit(api, Command::Document(request)).await
 }
 

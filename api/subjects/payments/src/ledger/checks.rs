@@ -4,21 +4,16 @@ use agora_actors::ReadView;
 use agora_api_base::{
     access::auth::Access,
     documents::{self, DocumentView},
-    endpoint::{Call, Endpoint, written_document},
+    endpoint::{Call, Endpoint, NoBody},
     kinds::BooksCheck,
     prometheus::MetricsPage,
-    request::body::{Nothing, parse_or_empty},
     response::{
         page::PageView,
-        problem::{ApiResult, Success},
-        reply::Reply,
+        problem::ApiResult,
+        typed::{Accepted, Json},
     },
 };
-use agora_domain::{
-    Command,
-    document::{DocumentId, ListKey},
-    people::Permission,
-};
+use agora_domain::{document::ListKey, people::Permission};
 use http::Method;
 
 const PATH: &str = "/api/v2/ledger/checks";
@@ -27,14 +22,11 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::write(Method::POST, PATH, "startBooksCheck", start)
             .needs(Permission::PaymentsWrite)
-            .about("Starts to compare all orders with stock, payments, coupons, commissions, invoices, reports and the ledger.")
-            .optional_body::<Nothing>()
-            .starts::<DocumentView<BooksCheck>>(),
+            .about("Starts to compare all orders with stock, payments, coupons, commissions, invoices, reports and the ledger."),
         Endpoint::get(PATH, Access::Shop, "listBooksChecks", list)
             .needs(Permission::PaymentsRead)
             .about("Lists the nightly and the requested checks of the books, newest first.")
-            .reads(&["limit", "cursor"])
-            .returns::<PageView<DocumentView<BooksCheck>>>(),
+            .reads(&["limit", "cursor"]),
         documents::read::<BooksCheck>("/api/v2/ledger/checks/{books_check_id}", "getBooksCheck")
             .needs(Permission::PaymentsRead)
             .about("Returns a check of the books with its differences."),
@@ -49,16 +41,13 @@ pub fn write_metrics(view: &ReadView, page: &mut MetricsPage) {
     }
 }
 
-async fn start(mut call: Call) -> ApiResult<Reply> {
-    parse_or_empty::<Nothing>(&call.body().await?)?;
-    let written = call.write(Command::Document(BooksCheck::creation(Some(call.principal().public_name())))).await?;
-    let document = written_document(&written)?;
-    let location = format!("{PATH}/{}", DocumentId::<BooksCheck>::from(document.id));
-    Ok(documents::show_written::<BooksCheck>(&written, document, Success::Accepted)?.at(location))
+async fn start(call: Call, _: NoBody) -> ApiResult<Accepted<DocumentView<BooksCheck>>> {
+    let written = call.write(BooksCheck::creation(Some(call.principal().public_name()))).await?;
+    Ok(documents::shown(&written)?.at(documents::location::<BooksCheck>(&written, PATH)?))
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
-    documents::sorted_page::<BooksCheck, _>(&call, ListKey::ALL, true, |_, document| {
+async fn list(call: Call) -> ApiResult<Json<PageView<DocumentView<BooksCheck>>>> {
+    documents::sorted_page_of::<BooksCheck, _>(&call, ListKey::ALL, true, |_, document| {
         DocumentView::<BooksCheck>::new(document, document.index).map(Some)
     })
     .await

@@ -4,13 +4,7 @@ use agora_actors::{ReadView, read::PlacedPosting};
 use agora_api_base::{
     endpoint::Call,
     request::{cursor::Cursor, headers::Reading},
-    response::{
-        page::PageView,
-        problem::{ApiResult, Success},
-        reply::Reply,
-        text::Text,
-        time::Time,
-    },
+    response::{page::PageView, problem::ApiResult, text::Text, time::Time, typed::Json},
     shared::actor_view::{ActorNames, ActorView},
 };
 use agora_domain::{
@@ -152,7 +146,7 @@ impl PostingSelection {
     }
 }
 
-pub async fn list(call: Call) -> ApiResult<Reply> {
+pub async fn list(call: Call) -> ApiResult<Json<PageView<PostingView>>> {
     let (query, selection) = (call.query()?, PostingSelection::read(&call)?);
     let (limit, name) = (query.limit()?, format!("ledger entries {:?} {:?}", selection.order, selection.account));
     let cursor = call.cursor(&query, &name)?;
@@ -182,7 +176,7 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
     let next = Cursor { after: u128::from(last.0) << 32 | u128::from(last.1), index: view.index() };
     let next_cursor = has_more.then(|| call.api.cursors.seal(&name, next));
     let body = PageView { data, has_more, next_cursor, as_of_index: view.index() };
-    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+    Ok(Json::new(&body).read(&view))
 }
 
 /// Returns the order of a payment, a refund or a commission. Surplus money and released commissions are

@@ -7,7 +7,7 @@ mod export;
 pub mod receipts;
 mod sums;
 
-use agora_api_base::{access::auth::Access, endpoint::Endpoint, request::parameters, response::page::PageView};
+use agora_api_base::{access::auth::Access, endpoint::Endpoint, request::parameters};
 use agora_domain::people::Permission;
 use serde_json::Value;
 
@@ -17,20 +17,17 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::CustomersRead)
             .about("Returns the totals of the ledger at one log index. Debits equal credits in every currency.")
             .reads(&["as_of"])
-            .describes(parameter)
-            .returns::<sums::TrialBalanceView>(),
+            .describes(parameter),
         Endpoint::get("/api/v2/ledger/accounts", Access::Shop, "listLedgerAccounts", sums::accounts)
             .needs(Permission::PaymentsRead)
             .about("Lists the accounts of the ledger with their types and balances. Wallets and agents are summed up.")
             .reads(&["as_of"])
-            .describes(parameter)
-            .returns::<sums::LedgerAccountsView>(),
+            .describes(parameter),
         Endpoint::get("/api/v2/ledger/entries", Access::Shop, "listLedgerEntries", entries::list)
             .needs(Permission::PaymentsRead)
             .about("Lists postings, newest first. The legs of each are balanced.")
             .reads(&["order_no", "account", "created_gte", "created_lt", "created_lte", "limit", "cursor"])
-            .describes(parameter)
-            .returns::<PageView<entries::PostingView>>(),
+            .describes(parameter),
         Endpoint::get("/api/v2/exports/ledger", Access::Shop, "exportLedger", export::export)
             .needs(Permission::PaymentsRead)
             .about("Returns the postings of a list as a file with one row per leg, the newest first.")

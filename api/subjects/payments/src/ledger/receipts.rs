@@ -11,10 +11,11 @@ use agora_api_base::{
         download::{download, table_format},
         money::MoneyView,
         page::PageView,
-        problem::{ApiResult, Success},
+        problem::ApiResult,
         reply::Reply,
         text::Text,
         time::Time,
+        typed::Json,
     },
     shared::actor_view::{ActorNames, ActorView},
 };
@@ -60,8 +61,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about(
                 "Lists the money that orders have received by transfer, in cash, from wallets and through providers.",
             )
-            .reads(&["order_no", "provider_in", "created_gte", "created_lt", "created_lte", "limit", "cursor"])
-            .returns::<PageView<ListedReceipt>>(),
+            .reads(&["order_no", "provider_in", "created_gte", "created_lt", "created_lte", "limit", "cursor"]),
         Endpoint::get("/api/v2/exports/receipts", Access::Shop, "exportReceipts", export)
             .needs(Permission::PaymentsRead)
             .about("Returns the receipts of a list as a file, the newest first.")
@@ -172,7 +172,7 @@ impl ReceiptSelection {
     }
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
+async fn list(call: Call) -> ApiResult<Json<PageView<ListedReceipt>>> {
     let (query, selection) = (call.query()?, ReceiptSelection::read(&call)?);
     let (limit, name) = (query.limit()?, format!("receipts {:?} {:?}", query.given("order_no"), selection.methods));
     let cursor = call.cursor(&query, &name)?;
@@ -199,7 +199,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
     let next = Cursor { after: u128::from(last.0) << 32 | u128::from(last.1), index: view.index() };
     let next_cursor = has_more.then(|| call.api.cursors.seal(&name, next));
     let body = PageView { data, has_more, next_cursor, as_of_index: view.index() };
-    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+    Ok(Json::new(&body).read(&view))
 }
 
 async fn export(call: Call) -> ApiResult<Reply> {

@@ -7,10 +7,10 @@ use agora_api_base::{
     endpoint::Call,
     request::headers::Reading,
     response::{
-        problem::{ApiResult, Code, Details, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Details, Problem},
         text::Text,
         time::ShopZone,
+        typed::Json,
     },
     shared::settings::settings_in,
 };
@@ -76,15 +76,15 @@ struct TotalView {
     difference: i128,
 }
 
-pub async fn trial_balance(call: Call) -> ApiResult<Reply> {
+pub async fn trial_balance(call: Call) -> ApiResult<Json<TrialBalanceView>> {
     respond(&call, balance).await
 }
 
-pub async fn accounts(call: Call) -> ApiResult<Reply> {
+pub async fn accounts(call: Call) -> ApiResult<Json<LedgerAccountsView>> {
     respond(&call, |rows, as_of_index| LedgerAccountsView { data: sums(rows), as_of_index }).await
 }
 
-async fn respond<V: Serialize>(call: &Call, show: fn(&[LedgerRow], u64) -> V) -> ApiResult<Reply> {
+async fn respond<V: Serialize>(call: &Call, show: fn(&[LedgerRow], u64) -> V) -> ApiResult<Json<V>> {
     let query = call.query()?;
     let is_past = query.given("as_of").is_some();
     // Every node must return the same sums for the same `as_of`.
@@ -102,7 +102,7 @@ async fn respond<V: Serialize>(call: &Call, show: fn(&[LedgerRow], u64) -> V) ->
     } else {
         rows_at(&view, index)?
     };
-    Ok(Reply::json(Success::Ok, &show(&rows, index)).read(read_index, staleness))
+    Ok(Json::new(&show(&rows, index)).read_at(read_index, staleness))
 }
 
 fn rows_at(view: &ReadView, index: u64) -> ApiResult<Vec<LedgerRow>> {

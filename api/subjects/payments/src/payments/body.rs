@@ -11,7 +11,7 @@ use agora_api_base::{
 };
 use agora_api_providers::options::check_huabei_months;
 use agora_domain::{
-    OrderId,
+    ErrorText, OrderId,
     order::{Instalment, PaymentMethod},
     payments::{
         AttemptChoices, NewPayment, Payer, PaymentScene,
@@ -126,7 +126,9 @@ pub fn complete(mut request: NewPayment, buyer: Option<IpAddr>, headers: &Header
         } else {
             ""
         };
-        let message = format_args!("is required for the scene {scene} of {provider}{other_ways}");
+        let message = ErrorText::new("is required for the scene {scene} of {provider}")
+            .with("scene", scene)
+            .with("provider", format_args!("{provider}{other_ways}"));
         check.wrong(at, "REQUIRED", message);
     }
     Ok(check.done(Some(request))?)
@@ -165,7 +167,10 @@ fn check_scene(
     let scene = given.unwrap_or(if is_in_wechat { PaymentScene::Jsapi } else { supported[0] });
     if !supported.contains(&scene) {
         let names = supported.iter().map(|scene| scene.as_str()).collect::<Vec<_>>().join(", ");
-        check.wrong("/scene", "INVALID", format_args!("must be one of {names} for {}", provider.as_str()));
+        let message = ErrorText::new("must be one of {names} for {provider}")
+            .with("names", names)
+            .with("provider", provider.as_str());
+        check.wrong("/scene", "INVALID", message);
     }
     scene
 }
@@ -174,7 +179,8 @@ fn check_return_url(check: &mut Check, text: &str) -> Option<String> {
     let is_valid = |url: &Url| matches!(url.scheme(), "http" | "https") && url.as_str().len() <= URL_CHARS_MAX;
     let url = Url::parse(text).ok().filter(is_valid);
     if url.is_none() {
-        let message = format_args!("must be an http or https URL of at most {URL_CHARS_MAX} characters");
+        let message =
+            ErrorText::new("must be an http or https URL of at most {max} characters").with("max", URL_CHARS_MAX);
         check.wrong("/return_url", "INVALID", message);
     }
     url.map(String::from)

@@ -1,12 +1,13 @@
 //! `GET /payments`: the attempts, newest first.
 
 use agora_api_base::{
-    documents::sorted_page,
+    documents::sorted_page_of,
     endpoint::Call,
     request::headers::Reading,
     response::{
+        page::PageView,
         problem::{ApiResult, FieldError, Problem},
-        reply::Reply,
+        typed::Json,
     },
 };
 use agora_domain::{
@@ -16,7 +17,7 @@ use agora_domain::{
     payments::{AttemptStatus, Payment},
 };
 
-use super::view::{StoredPayment, parse_pay_no};
+use super::view::{AttemptView, StoredPayment, parse_pay_no};
 use crate::period::Period;
 
 /// The filters of a request.
@@ -67,9 +68,9 @@ impl PaymentSelection {
     }
 }
 
-pub async fn list(call: Call) -> ApiResult<Reply> {
+pub async fn list(call: Call) -> ApiResult<Json<PageView<AttemptView>>> {
     let selection = PaymentSelection::read(&call).await?;
-    sorted_page::<Payment, _>(&call, selection.key, true, |_, document| {
+    sorted_page_of::<Payment, _>(&call, selection.key, true, |_, document| {
         let stored = StoredPayment::of(document.clone())?;
         Ok(selection.has(&stored).then(|| stored.seen_by(call.caller)))
     })

@@ -3,16 +3,15 @@
 
 use agora_actors::Consistency;
 use agora_api_base::{
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, SentBody},
     request::{
-        body::parse,
         check::Check,
         inputs::{FreeText, Label},
     },
     response::{
         money::GivenMoney,
         problem::{ApiResult, Code, Problem},
-        reply::Reply,
+        typed::Json,
     },
 };
 use agora_domain::{
@@ -34,8 +33,6 @@ pub fn endpoint() -> Endpoint {
     Endpoint::write(Method::POST, "/api/v2/payments/{pay_no}/reversals", "reverseMockPayment", reverse)
         .needs(Permission::PaymentsWrite)
         .about("Reports a refund from the dashboard or a step of a dispute, for the mock or, with `providers:write`, an app.")
-        .body::<MockReversalBody>()
-        .returns::<ReversalView>()
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -61,9 +58,9 @@ impl MockReversalBody {
     }
 }
 
-async fn reverse(mut call: Call) -> ApiResult<Reply> {
+async fn reverse(call: Call, sent: ApiResult<SentBody<MockReversalBody>>) -> ApiResult<Json<ReversalView>> {
     let payment = call.parsed("pay_no", Payment::KIND.name, parse_pay_no)?;
-    let report = parse::<MockReversalBody>(&call.body().await?)?.into_report()?;
+    let report = sent?.parse()?.into_report()?;
     // The provider of a payment never changes.
     let view = call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?;
     let stored = StoredPayment::find(&view, payment)?;

@@ -34,9 +34,9 @@ pub async fn find_openid(
     found.retain(|(app, _)| app_id.is_none_or(|named| named == app.as_str()));
     let mut check = Check::default();
     if proof.is_some() && found.is_empty() {
-        check.wrong(format_args!("/openid_proof"), "INVALID", format_args!("has expired or is of another app"));
+        check.wrong("/openid_proof", "INVALID", "has expired or is of another app");
     } else if found.len() > 1 {
-        check.wrong(format_args!("/app_id"), "REQUIRED", format_args!("is required for a buyer who uses several apps"));
+        check.wrong("/app_id", "REQUIRED", "is required for a buyer who uses several apps");
     }
     Ok(check.done(Some(found.pop()))?)
 }

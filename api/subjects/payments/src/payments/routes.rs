@@ -8,17 +8,15 @@ use agora_api_base::{
         auth::{Access, Principal},
         permissions::OpenTo,
     },
-    endpoint::{Call, Endpoint, written_document},
+    endpoint::{Call, Endpoint, NoBody, SentBody, written_document},
     request::{
-        body::{Nothing, parse, parse_or_empty},
         headers::{self, Reading},
         parameters,
     },
     response::{
-        page::PageView,
-        problem::{ApiResult, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Problem},
         schema::{about, of, one_of},
+        typed::{Created, Json, TypedReply},
     },
 };
 use agora_domain::{
@@ -48,10 +46,8 @@ const BUYER_QUERY_PAUSE_MS: i64 = 5_000;
 
 pub fn endpoints() -> Vec<Endpoint> {
     let starting = |path, operation, provider| {
-        Endpoint::write(Method::POST, path, operation, move |call| start(call, provider))
-            .reads(&["wait"])
-            .body::<NewPaymentBody>()
-            .creates::<AttemptView>()
+        let handler = move |call: Call, sent: ApiResult<SentBody<NewPaymentBody>>| start(call, sent, provider);
+        Endpoint::write(Method::POST, path, operation, handler).reads(&["wait"])
     };
     vec![
         starting(PAYMENTS, "createPayment", None)
@@ -83,8 +79,7 @@ pub fn endpoints() -> Vec<Endpoint> {
                 "limit",
                 "cursor",
             ])
-            .describes(parameter)
-            .returns::<PageView<AttemptView>>(),
+            .describes(parameter),
         Endpoint::get("/api/v2/exports/payments", Access::Shop, "exportPayments", export)
             .needs(Permission::PaymentsRead)
             .about("Returns the attempts to pay of a list as a file, the oldest first.")
@@ -106,22 +101,17 @@ pub fn endpoints() -> Vec<Endpoint> {
             .for_one_account()
             .about("Returns an attempt. With `wait`, the response is delayed until the attempt is no longer open.")
             .reads(&["wait", "until"])
-            .describes(read_parameter)
-            .returns::<AttemptView>(),
+            .describes(read_parameter),
         Endpoint::write(Method::POST, "/api/v2/payments/{pay_no}/query", "queryPayment", query)
             .needs(Permission::PaymentsWrite)
             .open_to(OpenTo::AlsoPayToken)
             .for_one_account()
             .about("Requests the state of an attempt from its provider now, with its refunds and disputes there.")
             .reads(&["wait"])
-            .describes(parameter)
-            .optional_body::<Nothing>()
-            .returns::<AttemptView>(),
+            .describes(parameter),
         Endpoint::write(Method::POST, "/api/v2/payments/{pay_no}/close", "closePayment", close)
             .needs(Permission::PaymentsWrite)
-            .about("Closes an open attempt. The order can still be paid with another one.")
-            .optional_body::<Nothing>()
-            .returns::<AttemptView>(),
+            .about("Closes an open attempt. The order can still be paid with another one."),
     ]
 }
 
@@ -143,9 +133,13 @@ fn parameter(name: &str) -> Option<Value> {
     })
 }
 
-async fn start(mut call: Call, default_provider: Option<PaymentMethod>) -> ApiResult<Reply> {
+async fn start(
+    call: Call,
+    sent: ApiResult<SentBody<NewPaymentBody>>,
+    default_provider: Option<PaymentMethod>,
+) -> ApiResult<Created<AttemptView>> {
     let wait = call.query()?.wait()?.unwrap_or(PROVIDER_WAIT);
-    let (mut request, mut choices, proof) = parse::<NewPaymentBody>(&call.body().await?)?.read(default_provider)?;
+    let (mut request, mut choices, proof) = sent?.parse()?.read(default_provider)?;
     let command = |request: NewPayment, choices: AttemptChoices| {
         let (request, is_plain) = (Box::new(request), choices == AttemptChoices::default());
         Command::Payment(if is_plain {
@@ -173,10 +167,10 @@ async fn start(mut call: Call, default_provider: Option<PaymentMethod>) -> ApiRe
     let written = call.write_under(key, command(request, choices)).await?;
     let stored = wait_for(&call.api, written_payment(&written)?, wait, is_opened).await;
     let location = format!("{PAYMENTS}/{}", stored.document.id);
-    Ok(show(&call, Success::Created, stored).written(written.index, written.replayed).at(location))
+    Ok(show(&call, stored).written(&written).at(location))
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
+async fn read(call: Call) -> ApiResult<Json<AttemptView>> {
     let query = call.query()?;
     let wait = query.wait()?.unwrap_or_default();
     let until_action = query.read("until", "action", |text| (text == "action").then_some(()))?.is_some();
@@ -186,19 +180,19 @@ async fn read(call: Call) -> ApiResult<Reply> {
     let stored = wait_for(&call.api, stored, wait, if until_action { is_opened } else { has_ended }).await;
     let (version, index) = (stored.document.version, index.max(stored.document.index));
     let is_known = headers::has_already(&call.headers, version);
-    let reply = if is_known { Reply::not_modified(version) } else { show(&call, Success::Ok, stored) };
+    let reply = if is_known { Json::not_modified(version) } else { show(&call, stored) };
     // The age of the rows was measured before the wait.
-    Ok(reply.read(index, staleness.filter(|_| wait.is_zero())))
+    Ok(reply.read_at(index, staleness.filter(|_| wait.is_zero())))
 }
 
-async fn query(mut call: Call) -> ApiResult<Reply> {
+async fn query(call: Call, body: ApiResult<NoBody>) -> ApiResult<Json<AttemptView>> {
     let (payment, wait) = (pay_no(&call)?, call.query()?.wait()?.unwrap_or(PROVIDER_WAIT));
-    let Nothing {} = parse_or_empty(&call.body().await?)?;
+    body?;
     if call.caller.account.is_some() {
         let view = call.view(Reading::One).await?;
         let stored = own_payment(&call, &view)?;
         if !buyer_may_query(&stored, call.api.shop.wall_ms()) {
-            return Ok(show(&call, Success::Ok, stored).read(view.index(), view.staleness()));
+            return Ok(show(&call, stored).read(&view));
         }
     }
     let written = call.write(Command::Payment(PaymentCommand::CallNow { payment })).await?;
@@ -210,7 +204,7 @@ async fn query(mut call: Call) -> ApiResult<Reply> {
         now.document.due.is_none() || (now.document.version > version && now.payment.calls != calls)
     };
     let stored = wait_for(&call.api, stored, wait, is_answered).await;
-    Ok(show(&call, Success::Ok, stored).written(written.index, written.replayed))
+    Ok(show(&call, stored).written(&written))
 }
 
 /// Buyers must not exhaust the merchant's rate limit at the provider, or restart failing calls.
@@ -220,11 +214,11 @@ fn buyer_may_query(StoredPayment { document, payment }: &StoredPayment, now_ms: 
         && now_ms - document.updated_ms >= BUYER_QUERY_PAUSE_MS
 }
 
-async fn close(mut call: Call) -> ApiResult<Reply> {
+async fn close(call: Call, body: ApiResult<NoBody>) -> ApiResult<Json<AttemptView>> {
     let payment = pay_no(&call)?;
-    let Nothing {} = parse_or_empty(&call.body().await?)?;
+    body?;
     let written = call.write(Command::Payment(PaymentCommand::Close { payment })).await?;
-    Ok(show(&call, Success::Ok, written_payment(&written)?).written(written.index, written.replayed))
+    Ok(show(&call, written_payment(&written)?).written(&written))
 }
 
 fn is_opened(stored: &StoredPayment) -> bool {
@@ -249,7 +243,7 @@ fn written_payment(written: &Written) -> ApiResult<StoredPayment> {
     StoredPayment::of(written_document(written)?.clone())
 }
 
-fn show(call: &Call, success: Success, stored: StoredPayment) -> Reply {
+fn show<const STATUS: u16>(call: &Call, stored: StoredPayment) -> TypedReply<AttemptView, STATUS> {
     let version = stored.document.version;
-    Reply::json(success, &stored.seen_by(call.caller)).version(version)
+    TypedReply::new(&stored.seen_by(call.caller)).version(version)
 }

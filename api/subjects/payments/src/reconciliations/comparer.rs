@@ -69,7 +69,7 @@ impl Comparer {
                 to_utc: to_utc.as_ref().map(|to_utc| to_utc as _),
             };
             let statement = read_statement(&file, &expected)
-                .map_err(|error| Problem::invalid(FieldError::body("", error.code(), error.to_string())))?;
+                .map_err(|error| Problem::invalid(FieldError::body("", error.code(), format_args!("{error}"))))?;
             books.compare(statement, source)
         })
         .await

@@ -15,25 +15,20 @@ use agora_actors::Consistency;
 use agora_api_base::{
     access::auth::Access,
     documents::{self, DocumentView, json_text, path_id},
-    endpoint::{Call, Endpoint, written_document},
+    endpoint::{Call, Endpoint, JsonBody, OptionalBody, SentBody},
     request::{
-        as_sent::SentRequest,
-        body::{parse, parse_or_empty},
-        check::Check,
-        headers::Reading,
-        inputs::FreeText,
-        parameters,
+        as_sent::SentRequest, body::parse_or_empty, check::Check, headers::Reading, inputs::FreeText, parameters,
     },
     response::{
         page::PageView,
-        problem::{ApiResult, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Problem},
         schema::{about, one_of},
+        typed::{Accepted, Json},
     },
 };
 use agora_domain::{
     Command,
-    document::{DocumentBody, DocumentOperation, ListKey},
+    document::{DocumentBody, DocumentId, DocumentRequest, ListKey},
     form,
     id::PrefixedId,
     order::PaymentMethod,
@@ -58,39 +53,28 @@ const PATH: &str = "/api/v2/reconciliations";
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::write(Method::POST, PATH, "startReconciliation", start).needs(Permission::PaymentsWrite)
-            .about("Compares a day with the provider's file, or the last hours by queries. A day that exists is compared again.")
-            .body::<NewReconciliation>()
-            .starts::<ReconciliationView>(),
+            .about("Compares a day with the provider's file, or the last hours by queries. A day that exists is compared again."),
         Endpoint::get(PATH, Access::Shop, "listReconciliations", list).needs(Permission::PaymentsRead)
             .about("Lists reconciliations, the latest day first.")
             .reads(&["provider", "status_in", "limit", "cursor"])
-            .describes(parameter)
-            .returns::<PageView<ReconciliationView>>(),
+            .describes(parameter),
         Endpoint::get("/api/v2/reconciliations/{reconciliation_id}", Access::Shop, "getReconciliation", read).needs(Permission::PaymentsRead)
-            .about("Returns a reconciliation with the totals of both sides.")
-            .returns::<ReconciliationView>(),
+            .about("Returns a reconciliation with the totals of both sides."),
         Endpoint::write(Method::POST, "/api/v2/reconciliations/{reconciliation_id}/file", "uploadDailyFile", upload::upload).needs(Permission::PaymentsWrite)
             .about("Compares a day with the provider's file in the body, and posts its fees once.")
             .reads(&["time_zone"])
             .describes(parameter)
-            .takes_file()
-            .returns::<ReconciliationView>(),
+            .takes_file(),
         Endpoint::write(Method::POST, "/api/v2/reconciliations/{reconciliation_id}/close", "closeReconciliation", close).needs(Permission::PaymentsWrite)
-            .about("Closes a day that has no open differences.")
-            .optional_body::<SignOffBody>()
-            .returns::<ReconciliationView>(),
+            .about("Closes a day that has no open differences."),
         Endpoint::get("/api/v2/reconciliations/{reconciliation_id}/differences", Access::Shop, "listDifferences", differences).needs(Permission::PaymentsRead)
             .about("Lists the differences of a reconciliation, each with its class and a suggested action.")
             .reads(&["status", "limit", "cursor"])
-            .describes(parameter)
-            .returns::<PageView<DocumentView<Difference>>>(),
+            .describes(parameter),
         Endpoint::get("/api/v2/reconciliations/{reconciliation_id}/differences/{difference_id}", Access::Shop, "getDifference", read_difference).needs(Permission::PaymentsRead)
-            .about("Returns a difference.")
-            .returns::<DocumentView<Difference>>(),
+            .about("Returns a difference."),
         Endpoint::write(Method::POST, "/api/v2/reconciliations/{reconciliation_id}/differences/{difference_id}/resolve", "resolveDifference", resolve).needs(Permission::PaymentsWrite)
-            .about("Accepts a difference with a note that explains it, or books it as a refund or dispute.")
-            .body::<ResolutionBody>()
-            .returns::<DocumentView<Difference>>(),
+            .about("Accepts a difference with a note that explains it, or books it as a refund or dispute."),
     ]
 }
 
@@ -110,8 +94,7 @@ fn parameter(name: &str) -> Option<Value> {
     })
 }
 
-async fn start(mut call: Call) -> ApiResult<Reply> {
-    let body: NewReconciliation = parse(&call.body().await?)?;
+async fn start(call: Call, JsonBody(body): JsonBody<NewReconciliation>) -> ApiResult<Accepted<ReconciliationView>> {
     let view = call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?;
     // A window and `today` mean another period when the request is repeated.
     let sent = SentRequest::of_content(&call, &view, json_text(&body).as_bytes())?;
@@ -121,16 +104,15 @@ async fn start(mut call: Call) -> ApiResult<Reply> {
         Some(written) => written,
         None => call.write_under(sent.key, Command::Reconciliation(ReconciliationRequest::Start(period?))).await?,
     };
-    let location = format!("{PATH}/{}{}", Reconciliation::KIND.id_prefix, written_document(&written)?.id);
-    Ok(show_written(&call, &written, Success::Accepted)?.at(location))
+    Ok(show_written(&call, &written)?.at(documents::location::<Reconciliation>(&written, PATH)?))
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
+async fn list(call: Call) -> ApiResult<Json<PageView<ReconciliationView>>> {
     let query = call.query()?;
     let provider = query.read_given("provider", periods::PROVIDERS, PaymentMethod::provider_named)?;
     let statuses: Vec<ReconciliationStatus> =
         query.read_list("status_in", &format!("a list of {}", STATUSES.join(", ")), named)?;
-    documents::sorted_page::<Reconciliation, _>(&call, ListKey::ALL, true, |_, document| {
+    documents::sorted_page_of::<Reconciliation, _>(&call, ListKey::ALL, true, |_, document| {
         let Reconciliation { period, status, .. } = document.read()?;
         let is_selected = provider.is_none_or(|provider| provider == period.provider)
             && (statuses.is_empty() || statuses.contains(&status));
@@ -139,29 +121,27 @@ async fn list(call: Call) -> ApiResult<Reply> {
     .await
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
+async fn read(call: Call) -> ApiResult<Json<ReconciliationView>> {
     let view = call.view(Reading::One).await?;
     let document = find(&call, &view)?;
-    let reply = Reply::json(Success::Ok, &ReconciliationView::new(&call, &document, document.index)?);
-    Ok(reply.version(document.version).read(view.index(), view.staleness()))
+    let reply = Json::new(&ReconciliationView::new(&call, &document, document.index)?);
+    Ok(reply.version(document.version).read(&view))
 }
 
-async fn close(mut call: Call) -> ApiResult<Reply> {
-    let id = path_id::<Reconciliation>(&call)?;
-    let SignOffBody { note } = parse_or_empty(&call.body().await?)?;
+async fn close(
+    call: Call,
+    id: DocumentId<Reconciliation>,
+    OptionalBody(SignOffBody { note }): OptionalBody<SignOffBody>,
+) -> ApiResult<Json<ReconciliationView>> {
     let action = ReconciliationAction::Close(sign_off(&call, note, false)?);
-    show_written(
-        &call,
-        &documents::change(&call, id, None, DocumentOperation::Perform(json_text(&action))).await?,
-        Success::Ok,
-    )
+    show_written(&call, &call.write(DocumentRequest::perform::<Reconciliation>(id.uid(), &action)).await?)
 }
 
-async fn differences(call: Call) -> ApiResult<Reply> {
+async fn differences(call: Call) -> ApiResult<Json<PageView<DocumentView<Difference>>>> {
     let status: Option<DifferenceStatus> = call.query()?.read_given("status", "OPEN or RESOLVED", named)?;
     find(&call, &call.view(Reading::One).await?)?;
     let key = Difference::of(&path_id::<Reconciliation>(&call)?.to_string());
-    documents::page::<Difference, _>(&call, key, |_, document| {
+    documents::page_of::<Difference, _>(&call, key, |_, document| {
         let difference: Difference = document.read()?;
         let is_selected = status.is_none_or(|status| status == difference.status);
         Ok(is_selected.then(|| DocumentView::with(difference, document, document.index)))
@@ -169,18 +149,24 @@ async fn differences(call: Call) -> ApiResult<Reply> {
     .await
 }
 
-async fn read_difference(call: Call) -> ApiResult<Reply> {
-    let (list, id) = (Difference::of(call.param("reconciliation_id")), path_id::<Difference>(&call)?);
+async fn read_difference(call: Call, id: DocumentId<Difference>) -> ApiResult<Json<DocumentView<Difference>>> {
+    let list = Difference::of(call.param("reconciliation_id"));
     let view = call.view(Reading::One).await?;
     let document = view.document(id)?.filter(|document| document.keys.contains(&list));
     let document = document.ok_or_else(|| Problem::not_found(Difference::KIND.name, id.to_string()))?;
-    let reply = Reply::json(Success::Ok, &DocumentView::<Difference>::new(&document, document.index)?);
-    Ok(reply.version(document.version).read(view.index(), view.staleness()))
+    let reply = Json::new(&DocumentView::<Difference>::new(&document, document.index)?);
+    Ok(reply.version(document.version).read(&view))
 }
 
-async fn resolve(mut call: Call) -> ApiResult<Reply> {
-    let (id, difference) = (path_id::<Reconciliation>(&call)?.uid(), path_id::<Difference>(&call)?.uid());
-    let ResolutionBody { note, book } = parse_or_empty(&call.body().await?)?;
+async fn resolve(
+    call: Call,
+    id: DocumentId<Reconciliation>,
+    difference: DocumentId<Difference>,
+    sent: SentBody<ResolutionBody>,
+) -> ApiResult<Json<DocumentView<Difference>>> {
+    let id = id.uid();
+    let difference = difference.uid();
+    let ResolutionBody { note, book } = parse_or_empty(sent.bytes())?;
     let resolution = sign_off(&call, note, !book)?;
     let request = if book {
         ReconciliationRequest::Book { id, difference, resolution }
@@ -188,7 +174,7 @@ async fn resolve(mut call: Call) -> ApiResult<Reply> {
         ReconciliationRequest::Resolve { id, difference, resolution }
     };
     let written = call.write(Command::Reconciliation(request)).await?;
-    documents::show_written::<Difference>(&written, written_document(&written)?, Success::Ok)
+    documents::shown(&written)
 }
 
 #[derive(Deserialize, JsonSchema)]

@@ -12,6 +12,7 @@ use agora_api_base::{
 };
 use agora_api_providers::registry::active_account;
 use agora_domain::{
+    ErrorText,
     app::{App, AppCapability},
     document::{DocumentBody, DocumentId},
     id::PrefixedId,
@@ -93,8 +94,9 @@ impl NewReconciliation {
     /// # Errors
     /// 400 for an invalid field, 404 for an account that the provider does not have.
     pub fn period(&self, api: &ApiState, view: &ReadView) -> ApiResult<ReconciledPeriod> {
-        let provider = PaymentMethod::provider_named(&self.provider)
-            .ok_or_else(|| invalid("/provider", format!("provider must be {PROVIDERS}")))?;
+        let provider = PaymentMethod::provider_named(&self.provider).ok_or_else(|| {
+            invalid("/provider", ErrorText::new("provider must be {choices}").with("choices", PROVIDERS))
+        })?;
         let (days, now_ms) =
             (ProviderDays::new(api, view, provider, self.account(view, provider)?)?, api.shop.wall_ms());
         match (&self.date, &self.window) {
@@ -115,8 +117,8 @@ impl NewReconciliation {
 
     fn account(&self, view: &ReadView, provider: PaymentMethod) -> ApiResult<Option<DocumentId<ProviderAccount>>> {
         if let Some(text) = &self.provider_account_id {
-            let id =
-                DocumentId::parse_prefixed(text).map_err(|error| invalid("/provider_account_id", error.to_string()))?;
+            let id = DocumentId::parse_prefixed(text)
+                .map_err(|error| invalid("/provider_account_id", format_args!("{error}")))?;
             return match view.content::<ProviderAccount>(id.uid())? {
                 Some(account) if account.provider == provider => Ok(Some(id)),
                 _ => Err(Problem::not_found(ProviderAccount::KIND.name, text)),
@@ -145,6 +147,6 @@ pub fn app_with_statements(view: &ReadView, method: &OwnPaymentMethod) -> ApiRes
     Ok(view.content::<App>(id.uid())?.filter(|app| app.capabilities.contains(&AppCapability::Statements)))
 }
 
-fn invalid(pointer: &str, message: impl Into<agora_domain::ErrorText>) -> Box<Problem> {
+fn invalid(pointer: &str, message: impl Into<ErrorText>) -> Box<Problem> {
     Problem::invalid(FieldError::body(pointer, "INVALID", message))
 }

@@ -7,9 +7,9 @@ use agora_api_base::{
     endpoint::Call,
     request::body::BodyBudget,
     response::{
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
         time::{ShopZone, time_zone_name},
+        typed::Json,
     },
     slots::WorkSlots,
 };
@@ -20,7 +20,7 @@ use agora_domain::{
 
 use super::{
     comparer::{Comparer, deadline, latest_view},
-    views::{find, show_written},
+    views::{ReconciliationView, find, show_written},
 };
 
 const FILE_BYTES_MAX: usize = 64 * 1_024 * 1_024;
@@ -29,7 +29,7 @@ const UPLOAD_TIMEOUT: Duration = Duration::from_secs(300);
 /// Uploads that may be in memory at the same time.
 const UPLOADS: WorkSlots = WorkSlots::new(2);
 
-pub async fn upload(mut call: Call) -> ApiResult<Reply> {
+pub async fn upload(mut call: Call) -> ApiResult<Json<ReconciliationView>> {
     let zone = call.query()?.read_given("time_zone", "a time zone such as Europe/Berlin", time_zone_name)?;
     let document = find(&call, &latest_view(&call.api).await?)?;
     let Reconciliation { period, .. } = document.read()?;
@@ -52,5 +52,5 @@ pub async fn upload(mut call: Call) -> ApiResult<Reply> {
         Command::Reconciliation(ReconciliationRequest::Record { id: document.id, if_version: None, comparison });
     call.deadline = deadline(&call.api);
     let key = call.key_of_content(content.as_bytes())?;
-    show_written(&call, &call.write_under(key, command).await?, Success::Ok)
+    show_written(&call, &call.write_under(key, command).await?)
 }

@@ -4,10 +4,7 @@ use agora_actors::{ReadView, Written};
 use agora_api_base::{
     documents::{self, DocumentView, path_id},
     endpoint::{Call, written_document},
-    response::{
-        problem::{ApiResult, Success},
-        reply::Reply,
-    },
+    response::{problem::ApiResult, typed::TypedReply},
 };
 use agora_domain::{Document, payments::Reconciliation};
 use schemars::JsonSchema;
@@ -43,8 +40,11 @@ pub fn find(call: &Call, view: &ReadView) -> ApiResult<Document> {
     documents::find(view, path_id::<Reconciliation>(call)?)
 }
 
-pub fn show_written(call: &Call, written: &Written, success: Success) -> ApiResult<Reply> {
+pub fn show_written<const STATUS: u16>(
+    call: &Call,
+    written: &Written,
+) -> ApiResult<TypedReply<ReconciliationView, STATUS>> {
     let document = written_document(written)?;
-    let reply = Reply::json(success, &ReconciliationView::new(call, document, written.index)?);
-    Ok(reply.version(document.version).written(written.index, written.replayed))
+    let reply = TypedReply::new(&ReconciliationView::new(call, document, written.index)?);
+    Ok(reply.version(document.version).written(written))
 }

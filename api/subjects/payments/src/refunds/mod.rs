@@ -7,25 +7,21 @@ mod reads;
 mod settings;
 mod views;
 
-use agora_actors::Consistency;
+use agora_actors::{Consistency, Written};
 use agora_api_base::{
     access::{auth::Access, identity, permissions::OpenTo},
-    documents::path_id,
-    endpoint::{Call, Endpoint, written_document},
-    request::{
-        body::{Nothing, parse, parse_or_empty},
-        parameters,
-    },
+    documents::location,
+    endpoint::{Call, Endpoint, NoBody, OptionalBody, SentBody, written_document},
+    request::parameters,
     response::{
-        page::PageView,
-        problem::{ApiResult, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Problem},
         schema::{about, of},
+        typed::{Created, Json},
     },
     shared::approvals::{approval_rules, local_approval_rules, own_approval},
 };
 use agora_domain::{
-    Command, Uid,
+    Command,
     document::DocumentId,
     id::PrefixedId,
     payments::{Refund, RefundRequest, RefundStatus},
@@ -50,17 +46,14 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::write(Method::POST, PATH, "createRefund", create)
             .needs(Permission::RefundsWrite)
             .about("Refunds units, shipping or an amount of a paid order, or previews the refund.")
-            .reads(&["dry_run"])
-            .body::<RefundBody>()
-            .creates::<RefundOrPreview<'_>>(),
+            .reads(&["dry_run"]),
         Endpoint::get(PATH, Access::Shop, "listRefunds", reads::list)
             .needs(Permission::PaymentsRead)
             .open_to(OpenTo::AlsoPayToken)
             .for_one_account()
             .about("Lists refunds, newest first. Buyers must name one of their orders.")
             .reads(LIST_PARAMETERS)
-            .describes(parameter)
-            .returns::<PageView<RefundView>>(),
+            .describes(parameter),
         Endpoint::get("/api/v2/exports/refunds", Access::Shop, "exportRefunds", export::export)
             .needs(Permission::PaymentsRead)
             .about("Returns the refunds of a list as a file, the oldest first.")
@@ -70,28 +63,19 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::PaymentsRead)
             .open_to(OpenTo::AlsoOrderToken)
             .for_one_account()
-            .about("Returns a refund with the status of its payouts.")
-            .returns::<RefundView>(),
+            .about("Returns a refund with the status of its payouts."),
         Endpoint::write(Method::POST, "/api/v2/refunds/{refund_id}/approve", "approveRefund", approve)
             .needs(Permission::RefundsApprove)
-            .about("Approves a refund that another person has requested, and starts to pay it.")
-            .optional_body::<Nothing>()
-            .returns::<RefundView>(),
+            .about("Approves a refund that another person has requested, and starts to pay it."),
         Endpoint::write(Method::POST, "/api/v2/refunds/{refund_id}/reject", "rejectRefund", reject)
             .needs(Permission::RefundsApprove)
-            .about("Rejects a refund that waits for approval.")
-            .optional_body::<RefundRejection>()
-            .returns::<RefundView>(),
+            .about("Rejects a refund that waits for approval."),
         Endpoint::write(Method::POST, "/api/v2/refunds/{refund_id}/retry", "retryRefund", retry)
             .needs(Permission::RefundsWrite)
-            .about("Sends a failed refund to the provider again, or queries one that is in progress.")
-            .optional_body::<Nothing>()
-            .returns::<RefundView>(),
+            .about("Sends a failed refund to the provider again, or queries one that is in progress."),
         Endpoint::write(Method::POST, "/api/v2/refunds/{refund_id}/confirm", "confirmPayout", confirm)
             .needs(Permission::WalletsWrite)
-            .about("Records that staff have paid a refund outside the shop, such as in cash.")
-            .optional_body::<PayoutConfirmation>()
-            .returns::<RefundView>(),
+            .about("Records that staff have paid a refund outside the shop, such as in cash."),
     ];
     all.extend(settings::endpoints());
     all
@@ -106,19 +90,20 @@ fn parameter(name: &str) -> Option<Value> {
     })
 }
 
-async fn create(mut call: Call) -> ApiResult<Reply> {
+async fn create(call: Call, sent: ApiResult<SentBody<RefundBody>>) -> ApiResult<Created<RefundOrPreview<'static>>> {
     let is_dry_run = call.query()?.read("dry_run", "true or false", |text| text.parse().ok())? == Some(true);
-    let request = parse::<RefundBody>(&call.body().await?)?.into_request(call.principal().public_name())?;
+    let request = sent?.parse()?.into_request(call.principal().public_name())?;
     if is_dry_run {
         return preview::respond(&call, &request).await;
     }
-    let (id, reply) = write(&call, RefundRequest::Create(Box::new(request)), Success::Created).await?;
-    Ok(reply.at(format!("{PATH}/{id}")))
+    let (written, view) = write(&call, RefundRequest::Create(Box::new(request))).await?;
+    let reply = Created::new(&RefundOrPreview::Stored(&view)).version(written_document(&written)?.version);
+    Ok(reply.written(&written).at(location::<Refund>(&written, PATH)?))
 }
 
-async fn approve(mut call: Call) -> ApiResult<Reply> {
-    let (refund, by) = (refund_id(&call)?, call.principal().public_name());
-    parse_or_empty::<Nothing>(&call.body().await?)?;
+async fn approve(call: Call, id: DocumentId<Refund>, _: NoBody) -> ApiResult<Json<RefundView>> {
+    let refund = id.uid();
+    let by = call.principal().public_name();
     let view = identity::read(&call.api, Consistency::Linearizable, None).await?;
     let is_own = |refund: Refund| refund.status == RefundStatus::Requested && refund.requested_by.as_ref() == Some(&by);
     if view.content(refund)?.is_some_and(is_own) && !approval_rules(&call, &view)?.may_approve_own() {
@@ -128,21 +113,27 @@ async fn approve(mut call: Call) -> ApiResult<Reply> {
     step(&call, RefundRequest::Approve { refund, by }).await
 }
 
-async fn reject(mut call: Call) -> ApiResult<Reply> {
-    let refund = refund_id(&call)?;
-    let reason = parse_or_empty::<RefundRejection>(&call.body().await?)?.into_reason()?;
+async fn reject(
+    call: Call,
+    id: DocumentId<Refund>,
+    OptionalBody(given): OptionalBody<RefundRejection>,
+) -> ApiResult<Json<RefundView>> {
+    let refund = id.uid();
+    let reason = given.into_reason()?;
     step(&call, RefundRequest::Reject { refund, by: call.principal().public_name(), reason }).await
 }
 
-async fn retry(mut call: Call) -> ApiResult<Reply> {
-    let refund = refund_id(&call)?;
-    parse_or_empty::<Nothing>(&call.body().await?)?;
-    step(&call, RefundRequest::Retry { refund }).await
+async fn retry(call: Call, id: DocumentId<Refund>, _: NoBody) -> ApiResult<Json<RefundView>> {
+    step(&call, RefundRequest::Retry { refund: id.uid() }).await
 }
 
-async fn confirm(mut call: Call) -> ApiResult<Reply> {
-    let refund = refund_id(&call)?;
-    let (payout, paid) = parse_or_empty::<PayoutConfirmation>(&call.body().await?)?.into_payout()?;
+async fn confirm(
+    call: Call,
+    id: DocumentId<Refund>,
+    OptionalBody(given): OptionalBody<PayoutConfirmation>,
+) -> ApiResult<Json<RefundView>> {
+    let refund = id.uid();
+    let (payout, paid) = given.into_payout()?;
 
     // A debt is set off when the refund is granted, so it cannot change before the write.
     let stored = identity::read(&call.api, Consistency::Linearizable, None).await?.content::<Refund>(refund)?;
@@ -152,21 +143,15 @@ async fn confirm(mut call: Call) -> ApiResult<Reply> {
     step(&call, RefundRequest::Confirm { refund, payout: Box::new(payout) }).await
 }
 
-fn refund_id(call: &Call) -> ApiResult<Uid> {
-    path_id::<Refund>(call).map(PrefixedId::uid)
+async fn step(call: &Call, request: RefundRequest) -> ApiResult<Json<RefundView>> {
+    let (written, view) = write(call, request).await?;
+    Ok(Json::new(&view).version(written_document(&written)?.version).written(&written))
 }
 
-async fn step(call: &Call, request: RefundRequest) -> ApiResult<Reply> {
-    Ok(write(call, request, Success::Ok).await?.1)
-}
-
-async fn write(call: &Call, request: RefundRequest, success: Success) -> ApiResult<(DocumentId<Refund>, Reply)> {
+async fn write(call: &Call, request: RefundRequest) -> ApiResult<(Written, RefundView)> {
     let rules = local_approval_rules(call).await?;
     let written = call.write(Command::Refund(request)).await?;
     let document = written_document(&written)?;
     let view = RefundView::new(call, &call.api.shop.read_local()?, &rules, document.read()?, document, written.index)?;
-    let reply = Reply::json(success, &RefundOrPreview::Stored(&view))
-        .version(document.version)
-        .written(written.index, written.replayed);
-    Ok((document.id.into(), reply))
+    Ok((written, view))
 }

@@ -4,8 +4,8 @@ use agora_api_base::{
     endpoint::Call,
     request::headers::Reading,
     response::{
-        problem::{ApiResult, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Problem},
+        typed::Created,
     },
     shared::approvals::approval_rules,
 };
@@ -38,7 +38,7 @@ pub struct RefundPreview {
     at_index: u64,
 }
 
-pub async fn respond(call: &Call, request: &NewRefund) -> ApiResult<Reply> {
+pub async fn respond(call: &Call, request: &NewRefund) -> ApiResult<Created<RefundOrPreview<'static>>> {
     let (view, order_no) = (call.view(Reading::One).await?, request.order.number());
     call.require_level(PAYMENTS_LEVEL)?;
     let order = view.order(request.order)?;
@@ -70,5 +70,5 @@ pub async fn respond(call: &Call, request: &NewRefund) -> ApiResult<Reply> {
         payout.refund_no.clear();
     }
     let preview = RefundPreview { refund, order_no, dry_run: true, at_index: view.index() };
-    Ok(Reply::json(Success::Created, &RefundOrPreview::Preview(&preview)).read(view.index(), view.staleness()))
+    Ok(Created::new(&RefundOrPreview::Preview(&preview)).read(&view))
 }

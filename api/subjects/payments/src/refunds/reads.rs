@@ -1,19 +1,20 @@
 //! Reading refunds. Buyers see only the granted refunds of their own orders.
 
 use agora_api_base::{
-    documents::{path_id, sorted_page},
+    documents::sorted_page_of,
     endpoint::Call,
     request::headers::{self, Reading},
     response::{
-        problem::{ApiResult, FieldError, Problem, Success},
-        reply::Reply,
+        page::PageView,
+        problem::{ApiResult, FieldError, Problem},
+        typed::Json,
     },
     shared::approvals::approval_rules,
 };
 use agora_domain::{
     Document,
     calls::CallAttempts,
-    document::{DocumentBody, ListKey},
+    document::{DocumentBody, DocumentId, ListKey},
     order::PaymentMethod,
     payments::{Refund, RefundStatus},
 };
@@ -21,19 +22,18 @@ use agora_domain::{
 use super::views::RefundView;
 use crate::period::Period;
 
-pub async fn one(call: Call) -> ApiResult<Reply> {
-    let id = path_id::<Refund>(&call)?;
+pub async fn one(call: Call, id: DocumentId<Refund>) -> ApiResult<Json<RefundView>> {
     let missing = || Problem::not_found(Refund::KIND.name, id.to_string());
     let view = call.view(Reading::One).await?;
     let document = view.document(id)?.ok_or_else(missing)?;
     let refund = visible(&call, document.read()?).ok_or_else(missing)?;
     let reply = if headers::has_already(&call.headers, document.version) {
-        Reply::not_modified(document.version)
+        Json::not_modified(document.version)
     } else {
         let shown = RefundView::new(&call, &view, &approval_rules(&call, &view)?, refund, &document, document.index)?;
-        Reply::json(Success::Ok, &shown).version(document.version)
+        Json::new(&shown).version(document.version)
     };
-    Ok(reply.read(view.index(), view.staleness()))
+    Ok(reply.read(&view))
 }
 
 /// The filters of a request.
@@ -75,9 +75,9 @@ impl RefundSelection {
     }
 }
 
-pub async fn list(call: Call) -> ApiResult<Reply> {
+pub async fn list(call: Call) -> ApiResult<Json<PageView<RefundView>>> {
     let selection = RefundSelection::read(&call)?;
-    sorted_page::<Refund, _>(&call, selection.key, true, |view, document| {
+    sorted_page_of::<Refund, _>(&call, selection.key, true, |view, document| {
         let refund = visible(&call, document.read()?).filter(|refund| selection.has(document, refund));
         let show =
             |refund| RefundView::new(&call, view, &approval_rules(&call, view)?, refund, document, document.index);

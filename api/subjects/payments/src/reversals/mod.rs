@@ -6,18 +6,14 @@ mod recording;
 use agora_actors::Written;
 use agora_api_base::{
     access::auth::Access,
-    documents::{self, DocumentView, path_id},
-    endpoint::{Call, Endpoint, written_document},
-    request::{body::parse_or_empty, check::Check, headers::Reading, inputs::FreeText, parameters},
-    response::{
-        page::PageView,
-        problem::{ApiResult, Success},
-        reply::Reply,
-    },
+    documents::{self, DocumentView},
+    endpoint::{Call, Endpoint, OptionalBody, written_document},
+    request::{check::Check, headers::Reading, inputs::FreeText, parameters},
+    response::{page::PageView, problem::ApiResult, typed::Json},
 };
 use agora_domain::{
     Command, Document,
-    document::ListKey,
+    document::{DocumentId, ListKey},
     id::PrefixedId,
     payments::{Reversal, ReversalRequest, ReversalStatus, SignOff},
     people::Permission,
@@ -35,17 +31,13 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::PaymentsRead)
             .about("Lists disputes and refunds that were made at a provider, the newest first.")
             .reads(&["order_no", "status_in", "flagged", "limit", "cursor"])
-            .describes(parameter)
-            .returns::<PageView<ReversalView>>(),
+            .describes(parameter),
         Endpoint::get("/api/v2/reversals/{reversal_id}", Access::Shop, "getReversal", read)
             .needs(Permission::PaymentsRead)
-            .about("Returns a dispute, or a refund that was made at a provider.")
-            .returns::<ReversalView>(),
+            .about("Returns a dispute, or a refund that was made at a provider."),
         Endpoint::write(Method::POST, "/api/v2/reversals/{reversal_id}/review", "reviewReversal", review)
             .needs(Permission::PaymentsWrite)
-            .about("Removes a reversal from the tasks until its status changes. Moves no money.")
-            .optional_body::<ReviewBody>()
-            .returns::<ReversalView>(),
+            .about("Removes a reversal from the tasks until its status changes. Moves no money."),
     ]
 }
 
@@ -74,19 +66,19 @@ impl ReversalView {
     }
 }
 
-pub fn show_reversal(written: &Written) -> ApiResult<Reply> {
+pub fn show_reversal(written: &Written) -> ApiResult<Json<ReversalView>> {
     let document = written_document(written)?;
     let view = ReversalView::new(document.read()?, document, written.index);
-    Ok(Reply::json(Success::Ok, &view).version(document.version).written(written.index, written.replayed))
+    Ok(Json::new(&view).version(document.version).written(written))
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
+async fn list(call: Call) -> ApiResult<Json<PageView<ReversalView>>> {
     let query = call.query()?;
     let statuses = query.read_choices("status_in", &ReversalStatus::ALL, ReversalStatus::as_str)?;
     let to_review = query.read_switch("flagged", "those that wait for a review")?;
     let all = if to_review { Reversal::TO_REVIEW } else { ListKey::ALL };
     let key = call.order_in_query()?.map_or(all, Reversal::of_order);
-    documents::sorted_page::<Reversal, _>(&call, key, true, |_, document| {
+    documents::sorted_page_of::<Reversal, _>(&call, key, true, |_, document| {
         let reversal: Reversal = document.read()?;
         let is_selected =
             (statuses.is_empty() || statuses.contains(&reversal.status)) && (!to_review || reversal.review.is_none());
@@ -95,12 +87,11 @@ async fn list(call: Call) -> ApiResult<Reply> {
     .await
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
-    let id = path_id::<Reversal>(&call)?;
+async fn read(call: Call, id: DocumentId<Reversal>) -> ApiResult<Json<ReversalView>> {
     let view = call.view(Reading::One).await?;
     let document = documents::find(&view, id)?;
     let body = ReversalView::new(document.read()?, &document, document.index);
-    Ok(Reply::json(Success::Ok, &body).version(document.version).read(view.index(), view.staleness()))
+    Ok(Json::new(&body).version(document.version).read(&view))
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -110,11 +101,14 @@ struct ReviewBody {
     note: Option<FreeText>,
 }
 
-async fn review(mut call: Call) -> ApiResult<Reply> {
-    let reversal = path_id::<Reversal>(&call)?.uid();
-    let ReviewBody { note } = parse_or_empty(&call.body().await?)?;
+async fn review(
+    call: Call,
+    id: DocumentId<Reversal>,
+    OptionalBody(ReviewBody { note }): OptionalBody<ReviewBody>,
+) -> ApiResult<Json<ReversalView>> {
     let mut check = Check::default();
     let note = check.read("/note", note.unwrap_or_default());
     let review = SignOff { by: call.principal().public_name(), note: check.done(note)? };
-    show_reversal(&call.write(Command::Reversal(Box::new(ReversalRequest::Review { reversal, review }))).await?)
+    let request = ReversalRequest::Review { reversal: id.uid(), review };
+    show_reversal(&call.write(Command::Reversal(Box::new(request))).await?)
 }
