@@ -3,10 +3,9 @@
 use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
     access::{auth::Access, identity, permissions::OpenTo},
-    documents::{DocumentView, find, json_text, sorted_page},
-    endpoint::{Call, Endpoint, written_document},
+    documents::{DocumentView, find, json_text, sorted_page_of},
+    endpoint::{Call, Endpoint, JsonBody, written_document},
     request::{
-        body::parse,
         check::Check,
         fields::required,
         headers::{Reading, if_match},
@@ -15,15 +14,15 @@ use agora_api_base::{
     },
     response::{
         page::PageView,
-        problem::{ApiResult, Code, Success},
-        reply::Reply,
+        problem::{ApiResult, Code},
         schema::{about, one_of},
         text::Text,
+        typed::Json,
     },
     shared::billing::{BillingBody, concealed, revealed, sees_buyers},
 };
 use agora_domain::{
-    Command, Currency, Document, Order, OrderId,
+    Currency, Document, Order, OrderId,
     buyers::VatCheck,
     command::CODE_CHARS_MAX,
     document::ListKey,
@@ -48,30 +47,24 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get(BILLING, Access::Shop, "getOrderBilling", read)
             .needs(Permission::OrdersRead)
             .open_to(OpenTo::AlsoOrderToken)
-            .about("Returns the billing data of an order.")
-            .returns::<OrderBillingView>(),
+            .about("Returns the billing data of an order."),
         Endpoint::write(Method::PUT, BILLING, "replaceOrderBilling", put)
             .needs(Permission::OrdersWrite)
             .or_needs(&[Permission::PaymentsWrite])
             .open_to(OpenTo::AlsoOrderToken)
             .about("Replaces the billing data of an order. What is on an issued invoice or fapiao must stay.")
-            .body::<BillingBody>()
-            .may_fail_with(&[Code::InvalidTransition, Code::VersionMismatch])
-            .returns::<OrderBillingView>(),
+            .may_fail_with(&[Code::InvalidTransition, Code::VersionMismatch]),
         Endpoint::get("/api/v2/fapiao-requests", Access::Shop, "listFapiaoRequests", list)
             .packed()
             .needs(Permission::OrdersRead)
             .about("Lists the orders whose buyers want a fapiao, the oldest order first.")
             .reads(&["limit", "cursor", "status", "due"])
-            .describes(parameter)
-            .returns::<PageView<OrderBillingView>>(),
+            .describes(parameter),
         Endpoint::write(Method::POST, "/api/v2/fapiao-requests/{order_no}/number", "recordFapiao", record)
             .needs(Permission::OrdersWrite)
             .or_needs(&[Permission::PaymentsWrite])
             .about("Records the number that the tax system has given to the fapiao of an order, or removes it.")
-            .body::<FapiaoNumber>()
-            .may_fail_with(&[Code::InvalidTransition, Code::VersionMismatch])
-            .returns::<OrderBillingView>(),
+            .may_fail_with(&[Code::InvalidTransition, Code::VersionMismatch]),
     ]
 }
 
@@ -184,16 +177,15 @@ fn full_view(call: &Call, view: &ReadView, billing: &OrderBilling) -> ApiResult<
     Ok(body)
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
-    let id = call.order_in_path()?;
+async fn read(call: Call, id: OrderId) -> ApiResult<Json<OrderBillingView>> {
     let view = call.view(Reading::One).await?;
     let (billing, version) = billing_of(&call.api, &view, &own_order(&call, &view, id)?)?;
     let mut body = full_view(&call, &view, &billing)?;
     body.version = Some(version);
-    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+    Ok(Json::new(&body).read(&view))
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
+async fn list(call: Call) -> ApiResult<Json<PageView<OrderBillingView>>> {
     let only_due = only_due(&call)?;
     let show = |view: &ReadView, document: &Document| -> ApiResult<Option<OrderBillingView>> {
         let billing: OrderBilling = document.read()?;
@@ -203,7 +195,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
         }
         full_view(&call, view, &billing).map(Some)
     };
-    sorted_page::<OrderBilling, _>(&call, fapiao_list(&call)?, false, show).await
+    sorted_page_of::<OrderBilling, _>(&call, fapiao_list(&call)?, false, show).await
 }
 
 /// Stores the billing data as `edit` leaves it. `sent` is the content of the request.
@@ -211,7 +203,7 @@ async fn change(
     call: &Call,
     sent: String,
     edit: impl FnOnce(&ReadView, &Order, &mut OrderBilling) -> ApiResult<()>,
-) -> ApiResult<Reply> {
+) -> ApiResult<Json<OrderBillingView>> {
     let id = call.order_in_path()?;
     let view = identity::read(&call.api, Consistency::Linearizable, None).await?;
     let order = own_order(call, &view, id)?;
@@ -222,14 +214,14 @@ async fn change(
     }
     drop(view);
     let key = call.key_of_content(format!("{id}{sent}").as_bytes())?;
-    let written = call.write_under(key, Command::Document(billing.put(version))).await?;
+    let written = call.write_under(key, billing.put(version)).await?;
     let mut body = stored_view(call, &written_document(&written)?.read()?);
     body.log_index = Some(written.index);
-    Ok(Reply::json(Success::Ok, &body).written(written.index, written.replayed))
+    Ok(Json::new(&body).written(&written))
 }
 
-async fn put(mut call: Call) -> ApiResult<Reply> {
-    let details = parse::<BillingBody>(&call.body().await?)?.checked("")?;
+async fn put(call: Call, JsonBody(given): JsonBody<BillingBody>) -> ApiResult<Json<OrderBillingView>> {
+    let details = given.checked("")?;
     let details = concealed(&call.api, details);
     change(&call, json_text(&details), move |view, order, billing| {
         let is_invoiced = valid_invoice(&contents(&documents_of(view, order.id)?)?).is_some();
@@ -247,8 +239,10 @@ struct FapiaoNumber {
     fapiao_no: Option<Label<CODE_CHARS_MAX>>,
 }
 
-async fn record(mut call: Call) -> ApiResult<Reply> {
-    let FapiaoNumber { fapiao_no } = parse(&call.body().await?)?;
+async fn record(
+    call: Call,
+    JsonBody(FapiaoNumber { fapiao_no }): JsonBody<FapiaoNumber>,
+) -> ApiResult<Json<OrderBillingView>> {
     let mut check = Check::default();
     let number = check.read("/fapiao_no", fapiao_no);
     let number = check.done(number)?;

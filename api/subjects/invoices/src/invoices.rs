@@ -5,11 +5,10 @@ use std::time::Duration;
 use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
     access::{auth::Access, identity, permissions::OpenTo},
-    documents::{DocumentView, find, path_id, sorted_page},
-    endpoint::{Call, Endpoint},
+    documents::{DocumentView, find, sorted_page_of},
+    endpoint::{Call, Endpoint, JsonBody, OptionalBody},
     long_work::WorkTurn,
     request::{
-        body::{parse, parse_or_empty},
         check::Check,
         headers::Reading,
         inputs::GivenOrder,
@@ -17,10 +16,11 @@ use agora_api_base::{
     },
     response::{
         page::PageView,
-        problem::{ApiResult, Code, FieldError, Problem, Success, WasApplied},
+        problem::{ApiResult, Code, FieldError, Problem, WasApplied},
         reply::Reply,
         schema::{about, one_of},
         time::ShopZone,
+        typed::Json,
     },
     shared::billing::{BillingBody, concealed, sees_buyers},
 };
@@ -49,25 +49,22 @@ const ATTEMPTS_MAX: usize = 50;
 pub fn endpoints() -> Vec<Endpoint> {
     let reading = |endpoint: Endpoint| endpoint.needs(Permission::PaymentsRead).open_to(OpenTo::AlsoOrderToken);
     let writing = |endpoint: Endpoint| {
-        endpoint
-            .needs(Permission::OrdersWrite)
-            .or_needs(&[Permission::PaymentsWrite])
-            .may_fail_with(&[Code::NotFound, Code::InvalidTransition, Code::LimitExceeded])
-            .returns::<InvoiceView>()
+        endpoint.needs(Permission::OrdersWrite).or_needs(&[Permission::PaymentsWrite]).may_fail_with(&[
+            Code::NotFound,
+            Code::InvalidTransition,
+            Code::LimitExceeded,
+        ])
     };
     vec![
         reading(Endpoint::get(INVOICES, Access::Shop, "listInvoices", list))
             .about("Lists invoices and credit notes, the newest first. A buyer must name an order.")
             .reads(&["limit", "cursor", "type", "number", "order_no", "issued_gte", "issued_lte", "lacks_xml"])
             .describes(parameter)
-            .may_fail_with(&[Code::NotFound])
-            .returns::<PageView<InvoiceView>>(),
+            .may_fail_with(&[Code::NotFound]),
         writing(Endpoint::write(Method::POST, INVOICES, "issueInvoice", issue))
-            .about("Returns the valid invoice of an order, and issues it if there is none.")
-            .body::<NewInvoice>(),
+            .about("Returns the valid invoice of an order, and issues it if there is none."),
         reading(Endpoint::get("/api/v2/invoices/{invoice_id}", Access::Shop, "getInvoice", read))
-            .about("Returns an invoice or a credit note.")
-            .returns::<InvoiceView>(),
+            .about("Returns an invoice or a credit note."),
         reading(Endpoint::get("/api/v2/invoices/{invoice_id}/pdf", Access::Shop, "printInvoice", print))
             .about("Returns an invoice or a credit note as PDF.")
             .may_fail_with(&[Code::NotFound])
@@ -77,8 +74,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .may_fail_with(&[Code::NotFound, Code::InvalidTransition])
             .gives_file("application/xml"),
         writing(Endpoint::write(Method::POST, "/api/v2/invoices/{invoice_id}/correct", "correctInvoice", correct))
-            .about("Cancels an invoice by a credit note, and returns a new one with the present buyer and seller.")
-            .optional_body::<InvoiceCorrection>(),
+            .about("Cancels an invoice by a credit note, and returns a new one with the present buyer and seller."),
     ]
 }
 
@@ -156,7 +152,7 @@ fn shown(call: &Call, view: &ReadView, document: &Document, invoice: Invoice) ->
     })
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
+async fn list(call: Call) -> ApiResult<Json<PageView<InvoiceView>>> {
     let selection = InvoiceSelection::read(&call)?;
     if call.caller.is_buyer() {
         let message = "a buyer must name the order";
@@ -175,7 +171,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
         let body = shown(&call, view, document, invoice)?;
         Ok((!lacks_xml || body.cancelled_by.is_none()).then_some(body))
     };
-    sorted_page::<Invoice, _>(&call, key, true, show).await
+    sorted_page_of::<Invoice, _>(&call, key, true, show).await
 }
 
 fn own_invoice(call: &Call, view: &ReadView, id: DocumentId<Invoice>) -> ApiResult<(Document, Invoice)> {
@@ -187,15 +183,13 @@ fn own_invoice(call: &Call, view: &ReadView, id: DocumentId<Invoice>) -> ApiResu
     Ok((document, invoice))
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
-    let id = path_id::<Invoice>(&call)?;
+async fn read(call: Call, id: DocumentId<Invoice>) -> ApiResult<Json<InvoiceView>> {
     let view = call.view(Reading::One).await?;
     let (document, invoice) = own_invoice(&call, &view, id)?;
-    Ok(Reply::json(Success::Ok, &shown(&call, &view, &document, invoice)?).read(view.index(), view.staleness()))
+    Ok(Json::new(&shown(&call, &view, &document, invoice)?).read(&view))
 }
 
-async fn print(call: Call) -> ApiResult<Reply> {
-    let id = path_id::<Invoice>(&call)?;
+async fn print(call: Call, id: DocumentId<Invoice>) -> ApiResult<Reply> {
     check_sees_buyers(&call)?;
     let view = call.view(Reading::One).await?;
     let (_, invoice) = own_invoice(&call, &view, id)?;
@@ -207,8 +201,7 @@ async fn print(call: Call) -> ApiResult<Reply> {
     Ok(file_reply(file, &view))
 }
 
-async fn read_xml(call: Call) -> ApiResult<Reply> {
-    let id = path_id::<Invoice>(&call)?;
+async fn read_xml(call: Call, id: DocumentId<Invoice>) -> ApiResult<Reply> {
     check_sees_buyers(&call)?;
     let view = call.view(Reading::One).await?;
     let (_, invoice) = own_invoice(&call, &view, id)?;
@@ -225,8 +218,7 @@ struct NewInvoice {
     order_no: GivenOrder,
 }
 
-async fn issue(mut call: Call) -> ApiResult<Reply> {
-    let NewInvoice { order_no } = parse(&call.body().await?)?;
+async fn issue(call: Call, JsonBody(NewInvoice { order_no }): JsonBody<NewInvoice>) -> ApiResult<Json<InvoiceView>> {
     let mut check = Check::default();
     let order = call.order_named(&order_no.0)?.or_else(|| check.read("/order_no", order_no));
     write(&call, check.done(order)?, None, None).await
@@ -240,9 +232,11 @@ struct InvoiceCorrection {
     billing: Option<BillingBody>,
 }
 
-async fn correct(mut call: Call) -> ApiResult<Reply> {
-    let id = path_id::<Invoice>(&call)?;
-    let InvoiceCorrection { billing } = parse_or_empty(&call.body().await?)?;
+async fn correct(
+    call: Call,
+    id: DocumentId<Invoice>,
+    OptionalBody(InvoiceCorrection { billing }): OptionalBody<InvoiceCorrection>,
+) -> ApiResult<Json<InvoiceView>> {
     let details = billing.map(|given| given.checked("/billing")).transpose()?.map(|given| concealed(&call.api, given));
     let (_, invoice) = own_invoice(&call, &identity::read(&call.api, Consistency::Linearizable, None).await?, id)?;
     write(&call, invoice.order_id, Some(&invoice.number), details.as_ref()).await
@@ -256,7 +250,7 @@ async fn write(
     order: OrderId,
     corrected: Option<&str>,
     details: Option<&BillingDetails>,
-) -> ApiResult<Reply> {
+) -> ApiResult<Json<InvoiceView>> {
     let mut has_written = false;
     for _ in 0..ATTEMPTS_MAX {
         let view = identity::read(&call.api, Consistency::Linearizable, None).await.map_err(|mut problem| {
@@ -273,7 +267,7 @@ async fn write(
             let at = papers.iter().rposition(|paper| paper.kind == InvoiceType::Invoice);
             let at = at.ok_or_else(|| Problem::storage(format!("the invoice of {order} is missing")))?;
             let body = shown(call, &view, &documents[at], papers.swap_remove(at))?;
-            return Ok(Reply::json(Success::Ok, &body).written(documents[at].index, !has_written));
+            return Ok(Json::new(&body).written_at(documents[at].index, !has_written));
         }
         drop(view);
         match call.write_once(Command::Documents(requests)).await {

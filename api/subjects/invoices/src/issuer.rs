@@ -19,10 +19,7 @@ use agora_domain::{
     Document, Order, OrderId, Uid,
     address::Address,
     content::ShopLook,
-    document::{
-        BODY_BYTES_MAX, CodedRefusal, DocumentBody, DocumentOperation, DocumentRequest, TERMS_LEVEL,
-        state::version_before,
-    },
+    document::{BODY_BYTES_MAX, CodedRefusal, DocumentBody, DocumentRequest, Stored, TERMS_LEVEL},
     invoices::{
         BillingDetails, FapiaoHolder, Invoice, InvoiceCounter, InvoiceParty, InvoiceSettings, InvoiceType,
         OrderBilling, OrderInvoicing, invoice_refusal, issues_eu_vat_ids,
@@ -49,17 +46,8 @@ pub fn invoice_settings(view: &ReadView) -> ApiResult<InvoiceSettings> {
     Ok(view.content(InvoiceSettings::KIND.only_id())?.unwrap_or_default())
 }
 
-/// Returns the counter and its version.
-pub fn counter_in(view: &ReadView) -> ApiResult<(InvoiceCounter, u64)> {
-    let id = InvoiceCounter::KIND.only_id();
-    let document = view.document::<InvoiceCounter>(id.into())?;
-    let counter = document.as_ref().map(Document::read::<InvoiceCounter>).transpose()?;
-    Ok((counter.unwrap_or_default(), version_before(document.as_ref(), InvoiceCounter::KIND.number, id)))
-}
-
-pub fn put_counter(counter: &InvoiceCounter, version: u64) -> DocumentRequest {
-    let (kind, operation) = (InvoiceCounter::KIND, DocumentOperation::Put(json_text(counter)));
-    DocumentRequest { kind: kind.number, id: Some(kind.only_id()), if_version: Some(version), operation }
+pub fn counter_in(view: &ReadView) -> ApiResult<Stored<InvoiceCounter>> {
+    Ok(view.stored_or(InvoiceCounter::KIND.only_id(), InvoiceCounter::default)?)
 }
 
 /// Returns the billing data of an order and its version, which is 0 if none is stored. A replacement
@@ -112,9 +100,8 @@ pub struct InvoiceIssuer<'a> {
     view: &'a ReadView,
     vault: KeyVault,
     pub settings: InvoiceSettings,
-    stored: InvoiceCounter,
+    stored: Stored<InvoiceCounter>,
     counter: InvoiceCounter,
-    counter_version: u64,
     languages: OfferedLanguages,
     zone: ShopZone,
     logo: Option<String>,
@@ -128,8 +115,8 @@ pub struct InvoiceIssuer<'a> {
 impl<'a> InvoiceIssuer<'a> {
     /// Fails with 409 after a restore, until an owner has stated the last numbers.
     pub fn new(api: &'a ApiState, view: &'a ReadView) -> ApiResult<Self> {
-        let (stored, counter_version) = counter_in(view)?;
-        let (mut counter, lineage) = (stored.clone(), lineage(api)?);
+        let stored = counter_in(view)?;
+        let (mut counter, lineage) = (stored.content.clone(), lineage(api)?);
         if counter.is_held(lineage) {
             let detail = "the shop was restored from a backup: an owner must state the last numbers that were issued";
             return Err(refused(&invoice_refusal("RESTORED", detail)));
@@ -142,7 +129,6 @@ impl<'a> InvoiceIssuer<'a> {
             settings: invoice_settings(view)?,
             stored,
             counter,
-            counter_version,
             languages: api.shop.rules()?.languages.clone(),
             zone: shop_zone(api, view)?,
             logo: view.content::<ShopLook>(ShopLook::KIND.only_id())?.and_then(|look| look.logo),
@@ -199,8 +185,8 @@ impl<'a> InvoiceIssuer<'a> {
             mark_missing_xml(self.api, paper);
         }
 
-        let bodies: Vec<String> = invoicing.papers[known..].iter().map(json_text).collect();
-        if bodies.iter().any(|body| body.len() > BODY_BYTES_MAX) {
+        let sizes: Vec<usize> = invoicing.papers[known..].iter().map(|paper| json_text(paper).len()).collect();
+        if sizes.iter().any(|size| *size > BODY_BYTES_MAX) {
             return Err(refused(&CodedRefusal::limit("the size of the invoice in bytes", BODY_BYTES_MAX)));
         }
         if invoicing.papers.len() > Invoice::PER_ORDER_MAX {
@@ -209,14 +195,9 @@ impl<'a> InvoiceIssuer<'a> {
         if invoicing.papers[known..].iter().any(|paper| paper.kind == InvoiceType::Invoice) {
             self.requests.push(billing.put(billing_version));
         }
+        self.requests.extend(invoicing.papers[known..].iter().map(DocumentRequest::create));
+        self.paper_bytes += sizes.iter().sum::<usize>();
         self.counter = counter;
-        self.paper_bytes += bodies.iter().map(String::len).sum::<usize>();
-        self.requests.extend(bodies.into_iter().map(|body| DocumentRequest {
-            kind: Invoice::KIND.number,
-            id: None,
-            if_version: None,
-            operation: DocumentOperation::Create(body),
-        }));
         Ok(())
     }
 
@@ -271,8 +252,8 @@ impl<'a> InvoiceIssuer<'a> {
     /// Returns the transaction. A counter that is not stored yet is written even without documents,
     /// so that every later backup has its lineage.
     pub fn finish(mut self) -> Vec<DocumentRequest> {
-        if self.counter != self.stored {
-            self.requests.insert(0, put_counter(&self.counter, self.counter_version));
+        if self.counter != self.stored.content {
+            self.requests.insert(0, self.stored.replace_with(&self.counter));
         }
         self.requests
     }

@@ -110,7 +110,7 @@ async fn first_position(api: &ApiState) -> ApiResult<(u64, bool)> {
 
 async fn wait_for_owner(api: &ApiState) -> ApiResult<()> {
     let mut watch = api.shop.watch_document(InvoiceCounter::KIND.only_id());
-    while counter_in(&api.shop.read_local()?)?.0.is_held(lineage(api)?) {
+    while counter_in(&api.shop.read_local()?)?.is_held(lineage(api)?) {
         tracing::error!("the shop was restored; no invoice is issued until an owner states the last numbers");
         watch.changed().await;
     }

@@ -4,17 +4,16 @@ use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
     access::{auth::Access, identity},
     documents::json_text,
-    endpoint::{Call, Endpoint, written_document},
+    endpoint::{Call, Endpoint, JsonBody, written_document},
     forms::{Form, RuleReader, replace, without_faults},
     paused::PausedWork,
-    request::{body::parse, check::Check, headers::Reading, inputs::List},
+    request::{check::Check, headers::Reading, inputs::List},
     response::{
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
+        typed::Json,
     },
 };
 use agora_domain::{
-    Command,
     document::DocumentBody,
     invoices::{InvoiceCounter, InvoiceSeries, InvoiceSettings, InvoiceType, invoice_refusal, issues_eu_vat_ids},
     people::{Actor, Permission},
@@ -24,7 +23,7 @@ use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::issuer::{DAY_PATTERN, counter_in, invoice_settings, lineage, put_counter, refused, shop_zone};
+use crate::issuer::{DAY_PATTERN, counter_in, invoice_settings, lineage, refused, shop_zone};
 
 const SETTINGS: &str = "/api/v2/config/invoices";
 /// Maximum number of series whose last numbers an owner states.
@@ -59,20 +58,17 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Replaces the settings of invoices. Documents that were issued stay as they are."),
         Endpoint::get("/api/v2/invoices/counter", Access::Shop, "getInvoiceCounter", read_counter)
             .needs(Permission::SettingsRead)
-            .about("Returns the last and the next numbers, and whether a restore has paused invoices.")
-            .returns::<InvoiceCounterView>(),
+            .about("Returns the last and the next numbers, and whether a restore has paused invoices."),
         Endpoint::write(Method::POST, "/api/v2/invoices/counter/resume", "resumeInvoices", resume)
             .needs(Permission::SettingsWrite)
             .about("States the last numbers that were issued before a restore, and resumes invoices. Only for owners.")
-            .body::<InvoiceResumption>()
-            .may_fail_with(&[Code::InvalidTransition, Code::VersionMismatch])
-            .returns::<InvoiceCounterView>(),
+            .may_fail_with(&[Code::InvalidTransition, Code::VersionMismatch]),
     ]
 }
 
 pub fn paused(view: &ReadView, lineage: u128) -> ApiResult<Vec<PausedWork>> {
     let advice = "an owner must enter the last invoice numbers that were issued, at /console/#/settings/invoices";
-    let is_held = counter_in(view)?.0.is_held(lineage);
+    let is_held = counter_in(view)?.is_held(lineage);
     Ok(Vec::from_iter(is_held.then(|| PausedWork::to_review::<InvoiceCounter>("Invoices", advice))))
 }
 
@@ -103,10 +99,10 @@ fn counter_view(counter: InvoiceCounter, lineage: u128) -> InvoiceCounterView {
     }
 }
 
-async fn read_counter(call: Call) -> ApiResult<Reply> {
+async fn read_counter(call: Call) -> ApiResult<Json<InvoiceCounterView>> {
     call.check_whole_shop("the numbers of invoices")?;
     let view = call.view(Reading::One).await?;
-    let (counter, settings) = (counter_in(&view)?.0, invoice_settings(&view)?);
+    let (counter, settings) = (counter_in(&view)?.content, invoice_settings(&view)?);
     let today = shop_zone(&call.api, &view)?.written(call.api.shop.wall_ms(), DAY_PATTERN);
     let next = |kind| Some(counter.next(&settings, kind, &today).last_number());
     let body = InvoiceCounterView {
@@ -114,7 +110,7 @@ async fn read_counter(call: Call) -> ApiResult<Reply> {
         next_credit_note_number: next(InvoiceType::CreditNote),
         ..counter_view(counter, lineage(&call.api)?)
     };
-    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+    Ok(Json::new(&body).read(&view))
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -125,10 +121,14 @@ struct InvoiceResumption {
     last_numbers: List<String, STATED_NUMBERS_MAX>,
 }
 
-async fn resume(mut call: Call) -> ApiResult<Reply> {
-    let InvoiceResumption { last_numbers } = parse(&call.body().await?)?;
+async fn resume(
+    call: Call,
+    JsonBody(InvoiceResumption { last_numbers }): JsonBody<InvoiceResumption>,
+) -> ApiResult<Json<InvoiceCounterView>> {
     let view = identity::read(&call.api, Consistency::Linearizable, None).await?;
-    let ((mut counter, version), settings) = (counter_in(&view)?, invoice_settings(&view)?);
+    let stored = counter_in(&view)?;
+    let settings = invoice_settings(&view)?;
+    let mut counter = stored.content.clone();
     let mut check = Check::default();
     let last_numbers = last_numbers.limited(&mut check, "/last_numbers");
     for (row, number) in last_numbers.iter().enumerate() {
@@ -154,7 +154,7 @@ async fn resume(mut call: Call) -> ApiResult<Reply> {
     counter.continue_in(lineage);
     counter.resumed_by = Some(requester.actor.to_string());
     let key = call.key_of_content(json_text(&last_numbers).as_bytes())?;
-    let written = call.write_under(key, Command::Document(put_counter(&counter, version))).await?;
+    let written = call.write_under(key, stored.replace_with(&counter)).await?;
     let body = counter_view(written_document(&written)?.read()?, lineage);
-    Ok(Reply::json(Success::Ok, &body).written(written.index, written.replayed))
+    Ok(Json::new(&body).written(&written))
 }
