@@ -4,26 +4,25 @@
 use agora_actors::ReadView;
 use agora_api_base::{
     access::auth::{Access, Caller, Principal},
-    documents::{json_text, merged_page, write_unkeyed},
-    endpoint::{Call, Endpoint, written_document},
+    documents::{json_text, merged_page_of},
+    endpoint::{Call, Endpoint, JsonBody, written_document},
     kinds::{MessageRecipient, Notification, NotificationChannel, RecipientAction, Scene},
     request::{
-        body::parse,
         check::Check,
         headers::Reading,
         inputs::{Label, Ranged},
     },
     response::{
         page::PageView,
-        problem::{ApiResult, Code, Success},
-        reply::Reply,
+        problem::{ApiResult, Code},
         text::Text,
         time::Time,
+        typed::Json,
     },
 };
 use agora_domain::{
-    AccountId, Command, Document, KeyRef, Uid,
-    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
+    AccountId, Document, ErrorText, KeyRef, Uid,
+    document::{DocumentId, DocumentRequest, ListKey},
     messages::Medium,
     people::Permission,
 };
@@ -44,33 +43,23 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/me/notifications", Access::Customer, "listMyNotifications", list)
             .about("Lists the customer's messages of the last 30 days, newest first.")
-            .reads(&["limit", "cursor"])
-            .returns::<PageView<InboxItem>>(),
+            .reads(&["limit", "cursor"]),
         Endpoint::get("/api/v2/me/notifications/unread", Access::Customer, "countMyNotifications", unread)
-            .about("Counts the customer's unread messages.")
-            .returns::<InboxCount>(),
+            .about("Counts the customer's unread messages."),
         Endpoint::write(Method::POST, "/api/v2/me/notifications/read", "readMyNotifications", mark_read)
             .requires(Access::Customer)
-            .about("Marks the customer's messages as read.")
-            .body::<InboxReading>()
-            .returns::<InboxMark>(),
+            .about("Marks the customer's messages as read."),
         Endpoint::get("/api/v2/me/inbox", Access::Staff, "listMyInbox", list)
             .about("Lists the messages to staff that the member's permissions allow, newest first.")
-            .reads(&["limit", "cursor"])
-            .returns::<PageView<InboxItem>>(),
+            .reads(&["limit", "cursor"]),
         Endpoint::get("/api/v2/me/inbox/unread", Access::Staff, "countMyInbox", unread)
-            .about("Counts the messages that the member of staff has not read.")
-            .returns::<InboxCount>(),
+            .about("Counts the messages that the member of staff has not read."),
         Endpoint::write(Method::POST, "/api/v2/me/inbox/read", "readMyInbox", mark_read)
             .requires(Access::Staff)
-            .about("Marks messages as read, only for this member of staff.")
-            .body::<InboxReading>()
-            .returns::<InboxMark>(),
+            .about("Marks messages as read, only for this member of staff."),
         Endpoint::write(Method::POST, "/api/v2/me/wechat-subscriptions", "addMyWechatSubscriptions", subscribe)
             .requires(Access::Customer)
-            .about("Records that the customer accepts one more WeChat message of each template.")
-            .body::<NewWechatSubscriptions>()
-            .returns::<WechatSubscriptions>(),
+            .about("Records that the customer accepts one more WeChat message of each template."),
         Endpoint::write(
             Method::POST,
             "/api/v2/me/alipay-subscriptions",
@@ -78,12 +67,9 @@ pub fn endpoints() -> Vec<Endpoint> {
             subscribe_in_alipay,
         )
         .requires(Access::Customer)
-        .about("Records that a customer who signs in through Alipay accepts one more message of each template.")
-        .body::<NewAlipaySubscriptions>()
-        .returns::<WechatSubscriptions>(),
+        .about("Records that a customer who signs in through Alipay accepts one more message of each template."),
         Endpoint::get("/api/v2/me/subscription-templates", Access::Customer, "listMySubscriptionTemplates", offered)
-            .about("Lists the templates of WeChat and Alipay for which a mini program can ask the customer's consent.")
-            .returns::<SubscriptionTemplates>(),
+            .about("Lists the templates of WeChat and Alipay for which a mini program can ask the customer's consent."),
     ]
 }
 
@@ -182,12 +168,12 @@ fn item(call: &Call, view: &ReadView, document: &Document) -> ApiResult<Option<I
     }))
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
+async fn list(call: Call) -> ApiResult<Json<PageView<InboxItem>>> {
     let lists = lists_of(call.caller);
-    merged_page::<Notification, _>(&call, &lists, true, |view, document| item(&call, view, document)).await
+    merged_page_of::<Notification, _>(&call, &lists, true, |view, document| item(&call, view, document)).await
 }
 
-async fn unread(call: Call) -> ApiResult<Reply> {
+async fn unread(call: Call) -> ApiResult<Json<InboxCount>> {
     let view = call.view(Reading::One).await?;
     let (read, mut unread) = (read_index(&call, &view)?, 0);
     for list in lists_of(call.caller) {
@@ -198,7 +184,7 @@ async fn unread(call: Call) -> ApiResult<Reply> {
         }
     }
     let body = InboxCount { unread, as_of_index: view.index() };
-    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+    Ok(Json::new(&body).read(&view))
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -207,10 +193,9 @@ struct InboxReading {
     through_index: Ranged<u64, 0, { i64::MAX }>,
 }
 
-async fn mark_read(mut call: Call) -> ApiResult<Reply> {
-    let bytes = call.body().await?;
+async fn mark_read(call: Call, JsonBody(given): JsonBody<InboxReading>) -> ApiResult<Json<InboxMark>> {
     let mut check = Check::default();
-    let index = check.read("/through_index", parse::<InboxReading>(&bytes)?.through_index);
+    let index = check.read("/through_index", given.through_index);
     let index = check.done(index)?;
     let key = call.key_of_content(&index.to_be_bytes())?;
     // A later index would hide the messages that are yet to come.
@@ -229,15 +214,17 @@ struct NewWechatSubscriptions {
     template_ids: Vec<Label<WECHAT_ID_CHARS_MAX>>,
 }
 
-async fn subscribe(mut call: Call) -> ApiResult<Reply> {
-    let given = parse::<NewWechatSubscriptions>(&call.body().await?)?;
+async fn subscribe(
+    call: Call,
+    JsonBody(given): JsonBody<NewWechatSubscriptions>,
+) -> ApiResult<Json<WechatSubscriptions>> {
     let mut check = Check::default();
     let openid = match given.openid {
         Some(openid) => check.read("/openid", openid),
         None => own_openid(&call, &call.view(Reading::One).await?)?,
     };
     if openid.is_none() && !check.has_errors() {
-        check.wrong(format_args!("/openid"), "REQUIRED", format_args!("is required"));
+        check.wrong("/openid", "REQUIRED", "is required");
     }
     let template_ids = check_templates(&mut check, given.template_ids);
     let action = RecipientAction::Consent { openid: check.done(openid)?, template_ids };
@@ -252,8 +239,10 @@ struct NewAlipaySubscriptions {
     template_ids: Vec<Label<WECHAT_ID_CHARS_MAX>>,
 }
 
-async fn subscribe_in_alipay(mut call: Call) -> ApiResult<Reply> {
-    let given = parse::<NewAlipaySubscriptions>(&call.body().await?)?;
+async fn subscribe_in_alipay(
+    call: Call,
+    JsonBody(given): JsonBody<NewAlipaySubscriptions>,
+) -> ApiResult<Json<WechatSubscriptions>> {
     let mut check = Check::default();
     let template_ids = check_templates(&mut check, given.template_ids);
     let action = check.done(Some(RecipientAction::AlipayConsent { template_ids }))?;
@@ -262,7 +251,8 @@ async fn subscribe_in_alipay(mut call: Call) -> ApiResult<Reply> {
 
 fn check_templates(check: &mut Check, given: Vec<Label<WECHAT_ID_CHARS_MAX>>) -> Vec<String> {
     if !(1..=CONSENTS_MAX).contains(&given.len()) {
-        check.wrong(format_args!("/template_ids"), "OUT_OF_RANGE", format_args!("must have 1 to {CONSENTS_MAX} items"));
+        let message = ErrorText::new("must have 1 to {max} items").with("max", CONSENTS_MAX);
+        check.wrong("/template_ids", "OUT_OF_RANGE", message);
     }
     let mut template_ids = Vec::new();
     for (at, id) in given.into_iter().take(CONSENTS_MAX).enumerate() {
@@ -271,7 +261,7 @@ fn check_templates(check: &mut Check, given: Vec<Label<WECHAT_ID_CHARS_MAX>>) ->
     template_ids
 }
 
-async fn record_consent(call: &Call, medium: Medium, action: &RecipientAction) -> ApiResult<Reply> {
+async fn record_consent(call: &Call, medium: Medium, action: &RecipientAction) -> ApiResult<Json<WechatSubscriptions>> {
     let key = call.key_of_content(json_text(action).as_bytes())?;
     perform(call, key, action, |own| {
         let consents = own
@@ -309,7 +299,7 @@ struct SubscriptionTemplate {
     template_id: String,
 }
 
-async fn offered(call: Call) -> ApiResult<Reply> {
+async fn offered(call: Call) -> ApiResult<Json<SubscriptionTemplates>> {
     let view = call.view(Reading::One).await?;
     let active = channels::active(&call.api, &view)?;
 
@@ -324,7 +314,7 @@ async fn offered(call: Call) -> ApiResult<Reply> {
             data.extend(template_id.map(|template_id| SubscriptionTemplate { medium, scene, template_id }));
         }
     }
-    Ok(Reply::json(Success::Ok, &SubscriptionTemplates { data }).read(view.index(), view.staleness()))
+    Ok(Json::new(&SubscriptionTemplates { data }).read(&view))
 }
 
 /// Performs an action on the caller's document, which its first action creates.
@@ -333,19 +323,17 @@ async fn perform<V: Serialize>(
     key: KeyRef,
     action: &RecipientAction,
     show: impl FnOnce(MessageRecipient) -> V,
-) -> ApiResult<Reply> {
+) -> ApiResult<Json<V>> {
     let id = MessageRecipient::id_of(call.caller.person()?);
     let exists = call.api.shop.read_local()?.document::<MessageRecipient>(id.into())?.is_some();
     if !exists {
-        let empty = DocumentOperation::Put(json_text(&MessageRecipient::default()));
-        match write_unkeyed::<MessageRecipient>(call, Some(id), Some(0), empty).await {
+        let empty = DocumentRequest::put(id, &MessageRecipient::default()).if_version(0);
+        match call.write_once(empty).await {
             Err(problem) if problem.code != Code::VersionMismatch => return Err(problem),
             Ok(_) | Err(_) => {}
         }
     }
-    let (kind, operation) = (MessageRecipient::KIND.number, DocumentOperation::Perform(json_text(action)));
-    let request = DocumentRequest { kind, id: Some(id), if_version: None, operation };
-    let written = call.write_under(key, Command::Document(request)).await?;
+    let written = call.write_under(key, DocumentRequest::perform::<MessageRecipient>(id, action)).await?;
     let body = show(written_document(&written)?.read()?);
-    Ok(Reply::json(Success::Ok, &body).written(written.index, written.replayed))
+    Ok(Json::new(&body).written(&written))
 }

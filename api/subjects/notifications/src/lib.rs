@@ -28,6 +28,8 @@ mod typed_text;
 
 use agora_api_base::{
     endpoint::Endpoint,
+    request::body::Nothing,
+    response::typed::TypedReply,
     subject::{Chapter, Subject},
 };
 
@@ -65,4 +67,9 @@ fn endpoints() -> Vec<Endpoint> {
         restock,
     ]
     .concat()
+}
+
+/// Responds with `{}`.
+fn empty_reply<const STATUS: u16>() -> TypedReply<Nothing, STATUS> {
+    TypedReply::unchecked(TypedReply::<_, STATUS>::new(&serde_json::json!({})).into())
 }

@@ -3,17 +3,17 @@
 use agora_actors::ReadView;
 use agora_api_base::{
     access::auth::{Access, Caller},
-    documents::{find, path_id, sorted_page},
+    documents::{find, sorted_page_of},
     endpoint::{Call, Endpoint},
     kinds::{Audience, Notification, NotificationChannel, NotificationStatus, Scene},
     request::headers::Reading,
     response::{
         page::PageView,
-        problem::{ApiResult, Code, Success},
-        reply::Reply,
+        problem::{ApiResult, Code},
         schema::{about, id, one_of},
         text::Text,
         time::Time,
+        typed::Json,
     },
 };
 use agora_domain::{
@@ -46,12 +46,10 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::NotificationsRead)
             .about("Lists the messages of the last 30 days, newest first.")
             .reads(&["status", "scene", "medium", "order_no", "customer_id", "limit", "cursor"])
-            .describes(parameter)
-            .returns::<PageView<NotificationView>>(),
+            .describes(parameter),
         Endpoint::get("/api/v2/notifications/{notification_id}", Access::Shop, "getNotification", read)
             .needs(Permission::NotificationsRead)
-            .about("Returns a message with its content, in which secret links are masked.")
-            .returns::<NotificationView>(),
+            .about("Returns a message with its content, in which secret links are masked."),
     ]
 }
 
@@ -170,7 +168,7 @@ fn is_void_reminder(call: &Call, view: &ReadView, message: &Notification) -> Api
     Ok(message.scene == Scene::OrderReminder && is_planned && is_needless(view, message, call.api.shop.wall_ms())?)
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
+async fn list(call: Call) -> ApiResult<Json<PageView<NotificationView>>> {
     let query = call.query()?;
     let status = query.read_choice("status", &NotificationStatus::ALL, NotificationStatus::as_str)?;
     let scene = query.read_choice("scene", &Scene::ALL, Scene::as_str)?;
@@ -186,7 +184,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
         status.map(NotificationStatus::list),
     ];
     let key = lists.into_iter().flatten().next().unwrap_or(ListKey::ALL);
-    sorted_page::<Notification, _>(&call, key, true, |view, document| {
+    sorted_page_of::<Notification, _>(&call, key, true, |view, document| {
         let message: Notification = document.read()?;
         let is_wanted = lists.iter().flatten().all(|key| document.keys.contains(key))
             && medium.is_none_or(|medium| medium == message.medium)
@@ -196,14 +194,13 @@ async fn list(call: Call) -> ApiResult<Reply> {
     .await
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
-    let id = path_id::<Notification>(&call)?;
+async fn read(call: Call, id: DocumentId<Notification>) -> ApiResult<Json<NotificationView>> {
     let view = call.view(Reading::One).await?;
     let document = find(&view, id)?;
     let message: Notification = document.read()?;
     let mut body = shown(&call, &view, &document, &message)?;
     body.content = content(&call, &view, &message)?;
-    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+    Ok(Json::new(&body).read(&view))
 }
 
 /// Whether a client may read what a message is about.

@@ -7,18 +7,17 @@ use std::collections::BTreeSet;
 use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
     access::auth::Access,
-    documents::{find, path_id},
-    endpoint::{Call, Endpoint, written_document},
+    documents::find,
+    endpoint::{Call, Endpoint, JsonBody, NoBody, written_document},
     kinds::{Notification, NotificationChannel, NotificationStatus, Scene},
     request::{
-        body::{Nothing, parse, parse_or_empty},
         check::Check,
         headers::Reading,
         inputs::{GivenId, GivenTime},
     },
     response::{
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
+        typed::{Created, Json},
     },
     state::ApiState,
 };
@@ -45,16 +44,12 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::write(Method::POST, "/api/v2/notifications/{notification_id}/resend", "resendNotification", resend)
             .needs(Permission::NotificationsWrite)
-            .about("Creates a copy of a message, which goes to the recipient's present address.")
-            .optional_body::<Nothing>()
-            .creates::<NotificationView>(),
+            .about("Creates a copy of a message, which goes to the recipient's present address."),
         Endpoint::act(Method::POST, "/api/v2/notifications/resend-failed", "resendFailedNotifications", resend_failed)
             .needs(Permission::NotificationsWrite)
             .requires(Access::Shop)
             .about("Sends the messages again that have failed since a time and still apply, each only once.")
-            .body::<FailedNotifications>()
-            .may_fail_with(&[Code::DuplicateExternalId])
-            .returns::<ResentNotifications>(),
+            .may_fail_with(&[Code::DuplicateExternalId]),
     ]
 }
 
@@ -100,9 +95,7 @@ fn copy(api: &ApiState, view: &ReadView, id: Uid, original: &Notification) -> Ap
     Ok(Some(copy.create()))
 }
 
-async fn resend(mut call: Call) -> ApiResult<Reply> {
-    let id = path_id::<Notification>(&call)?;
-    parse_or_empty::<Nothing>(&call.body().await?)?;
+async fn resend(call: Call, id: DocumentId<Notification>, _: NoBody) -> ApiResult<Created<NotificationView>> {
     let key = call.key_of_content(id.to_string().as_bytes())?;
     let view = call.view(Reading::One).await?;
     let original: Notification = find(&view, id)?.read()?;
@@ -121,11 +114,11 @@ async fn resend(mut call: Call) -> ApiResult<Reply> {
         return Err(refused(NOT_DUE));
     }
 
-    let written = call.write_under(key, Command::Document(request)).await?;
+    let written = call.write_under(key, request).await?;
     let document = written_document(&written)?;
     let body = shown(&call, &view, document, &document.read()?)?;
     let location = format!("{ALL}/{}", DocumentId::<Notification>::from(document.id));
-    Ok(Reply::json(Success::Created, &body).at(location).written(written.index, written.replayed))
+    Ok(Created::new(&body).at(location).written(&written))
 }
 
 /// Returns one page of the messages that were not sent, newest first, so that no page has the copies
@@ -140,8 +133,10 @@ fn unsent(view: &ReadView, before: Option<DocumentId<Notification>>) -> ApiResul
     Ok(ids.into_iter().rev().take(READ_MAX).collect())
 }
 
-async fn resend_failed(mut call: Call) -> ApiResult<Reply> {
-    let given = parse::<FailedNotifications>(&call.body().await?)?;
+async fn resend_failed(
+    call: Call,
+    JsonBody(given): JsonBody<FailedNotifications>,
+) -> ApiResult<Json<ResentNotifications>> {
     let mut check = Check::default();
     let before = check.value("/before", given.before);
     let since = check.read("/since", given.since);
@@ -163,5 +158,5 @@ async fn resend_failed(mut call: Call) -> ApiResult<Reply> {
     if !copies.is_empty() {
         call.write_once(Command::Documents(copies)).await?;
     }
-    Ok(Reply::json(Success::Ok, &reply))
+    Ok(Json::new(&reply))
 }

@@ -9,10 +9,7 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use agora_actors::{CartPosition, ReadView};
 use agora_api_base::{
     access::mail_links::sends_mail,
-    documents::{
-        json_text,
-        row_steps::{self, StepResult},
-    },
+    documents::row_steps::{self, StepResult},
     kinds::{CartReminder, Notification, Scene},
     response::problem::ApiResult,
     state::ApiState,
@@ -21,7 +18,7 @@ use agora_domain::{
     Command, Document, Uid,
     automations::{Automation, AutomationStep},
     buyers::Cart,
-    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
+    document::{DocumentId, DocumentRequest},
     messages::Medium,
     time::{DAY_MS, Timestamp},
 };
@@ -138,7 +135,7 @@ impl ReminderSweep {
             at: Timestamp::clamped(self.now_ms),
             restored_at: None,
         };
-        let operation = DocumentOperation::Create(json_text(&reminder));
+        let creation = DocumentRequest::create(&reminder);
         let mail = Notification {
             customer_id: reminder.customer_id,
             address: Some(reminder.email),
@@ -146,6 +143,6 @@ impl ReminderSweep {
             about_id: Some(reminder.cart_id),
             ..Notification::new(Scene::CartReminder, Medium::Email, lineage, self.now_ms)
         };
-        Ok([DocumentRequest { kind: CartReminder::KIND.number, id: None, if_version: None, operation }, mail.create()])
+        Ok([creation, mail.create()])
     }
 }

@@ -14,6 +14,7 @@ use agora_api_base::{
 };
 use agora_connectors::{MessageClient, ProviderKeys, sms_number};
 use agora_domain::{
+    ErrorText,
     command::NAME_CHARS_MAX,
     messages::{ChannelService, Medium},
 };
@@ -90,12 +91,12 @@ impl NewNotificationChannel {
     ) -> ApiResult<NotificationChannel> {
         let (mut check, medium, service) = (Check::default(), self.medium(), self.service);
         if !service.media().contains(&medium) {
-            let message = format_args!("is not a medium of this service: omit it");
-            check.wrong(format_args!("/medium"), "INVALID", message);
+            let message = "is not a medium of this service: omit it";
+            check.wrong("/medium", "INVALID", message);
         }
         if service == ChannelService::Preview && !clients.is_preview_allowed {
-            let message = format_args!("PREVIEW needs `preview` in the section [notifications] of the configuration");
-            check.wrong(format_args!("/service"), "INVALID", message);
+            let message = "PREVIEW needs `preview` in the section [notifications] of the configuration";
+            check.wrong("/service", "INVALID", message);
         }
         let reached = Scene::ALL.into_iter().filter(|scene| NotificationChannel::reaches(medium, scene.audience()));
         let reached = reached.filter(|scene| scene.level() <= level);
@@ -154,7 +155,7 @@ impl NotificationChannelPatch {
         mut channel: NotificationChannel,
     ) -> ApiResult<NotificationChannel> {
         if self.given() == GivenChannelFields::default() {
-            check.wrong(format_args!(""), "REQUIRED", format_args!("must have at least one field"));
+            check.wrong("", "REQUIRED", "must have at least one field");
         }
         if let Some(name) = self.name.0 {
             channel.name = check.value("/name", name);
@@ -177,11 +178,10 @@ impl NotificationChannelPatch {
 fn scenes(check: &mut Check, medium: Medium, given: &[Scene]) -> Vec<Scene> {
     for (at, scene) in given.iter().enumerate() {
         if !NotificationChannel::reaches(medium, scene.audience()) {
-            check.wrong(
-                format_args!("/scenes/{at}"),
-                "INVALID",
-                format_args!("{} cannot be sent through {}", scene.as_str(), medium.as_str()),
-            );
+            let message = ErrorText::new("{scene} cannot be sent through {medium}")
+                .with("scene", scene.as_str())
+                .with("medium", medium.as_str());
+            check.wrong(format_args!("/scenes/{at}"), "INVALID", message);
         }
     }
     let possible = Scene::ALL.into_iter().filter(|scene| !scene.is_only_mailed() || medium == Medium::Email);
@@ -193,9 +193,9 @@ fn staff_recipients(check: &mut Check, medium: Medium, given: &[String]) -> Vec<
     const MAX: usize = NotificationChannel::STAFF_RECIPIENTS_MAX;
     let mut recipients = Vec::new();
     if given.len() > MAX {
-        check.wrong(format_args!("/staff_recipients"), "TOO_MANY", format_args!("must have at most {MAX} items"));
+        check.wrong("/staff_recipients", "TOO_MANY", ErrorText::new("must have at most {max} items").with("max", MAX));
     } else if !given.is_empty() && !matches!(medium, Medium::Email | Medium::Sms) {
-        check.wrong(format_args!("/staff_recipients"), "INVALID", format_args!("is only for EMAIL and SMS"));
+        check.wrong("/staff_recipients", "INVALID", "is only for EMAIL and SMS");
     } else {
         for (at, text) in given.iter().enumerate() {
             let checked = recipient(check, &format!("/staff_recipients/{at}"), medium, text);
@@ -214,7 +214,7 @@ pub fn recipient(check: &mut Check, at: &str, medium: Medium, text: &str) -> Opt
         Medium::Sms => {
             let number = sms_number(text);
             if number.is_none() {
-                check.wrong(format_args!("{at}"), "INVALID", format_args!("must be a phone number"));
+                check.wrong(at, "INVALID", "must be a phone number");
             }
             number
         }
@@ -228,7 +228,7 @@ pub fn recipient(check: &mut Check, at: &str, medium: Medium, text: &str) -> Opt
 /// cannot be decrypted count as missing.
 fn change_settings(check: &mut Check, clients: &ChannelClients, channel: &mut NotificationChannel, changes: Value) {
     let Value::Object(changes) = changes else {
-        return check.wrong(format_args!("/settings"), "WRONG_TYPE", format_args!("must be an object"));
+        return check.wrong("/settings", "WRONG_TYPE", "must be an object");
     };
     let fields = MessageClient::fields(channel.service);
     let secrets = clients.vault.decrypt(&channel.encrypted_keys).unwrap_or_default().0;
@@ -242,25 +242,22 @@ fn change_settings(check: &mut Check, clients: &ChannelClients, channel: &mut No
             Value::Number(number) if field == "port" || field == "connections" => number.to_string(),
             Value::Null => String::new(),
             _ => {
-                check.wrong(format_args!("{at}"), "WRONG_TYPE", format_args!("must be text in quotes"));
+                check.wrong(at, "WRONG_TYPE", "must be text in quotes");
                 continue;
             }
         };
         if value.chars().count() > SETTING_CHARS_MAX {
             check.wrong(
-                format_args!("{at}"),
+                at,
                 "TOO_LONG",
-                format_args!("must have at most {SETTING_CHARS_MAX} characters"),
+                ErrorText::new("must have at most {max} characters").with("max", SETTING_CHARS_MAX),
             );
         } else if !fields.iter().any(|known| known.name == field) {
             let names = fields.iter().map(|known| known.name).collect::<Vec<_>>().join(", ");
-            check.wrong(
-                format_args!("{at}"),
-                "UNKNOWN_FIELD",
-                format_args!("is not one of the service's fields: {names}"),
-            );
+            let message = ErrorText::new("is not one of the service's fields: {names}").with("names", names);
+            check.wrong(at, "UNKNOWN_FIELD", message);
         } else if value.contains(char::is_control) {
-            check.wrong(format_args!("{at}"), "INVALID", format_args!("must be a single line"));
+            check.wrong(at, "INVALID", "must be a single line");
         } else if value.is_empty() {
             keys.0.remove(field);
         } else {
@@ -269,13 +266,13 @@ fn change_settings(check: &mut Check, clients: &ChannelClients, channel: &mut No
     }
     if MessageClient::DESTINATION_FIELDS.into_iter().any(|field| keys.0.get(field) != before.get(field)) {
         for kept in secrets.keys().filter(|field| !changes.contains_key(*field)) {
-            let message = format_args!("must be entered again, because the stored one was for another destination");
+            let message = "must be entered again, because the stored one was for another destination";
             check.wrong(format_args!("/settings/{kept}"), "REQUIRED", message);
         }
     }
     for fault in MessageClient::new(channel.service, &keys, &clients.network).err().unwrap_or_default() {
         let code = if keys.0.contains_key(&fault.field) { "INVALID" } else { "REQUIRED" };
-        check.wrong(format_args!("/settings/{}", fault.field), code, format_args!("{}", fault.message));
+        check.wrong(format_args!("/settings/{}", fault.field), code, fault.message);
     }
     let is_public = |name: &str| fields.iter().any(|field| field.name == name && !field.is_secret);
     let (settings, secrets) = keys.0.into_iter().partition(|(name, _)| is_public(name));

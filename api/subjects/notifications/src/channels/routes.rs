@@ -5,26 +5,26 @@ use std::time::Duration;
 use agora_actors::{Consistency, ReadView, Written};
 use agora_api_base::{
     access::auth::Access,
-    documents::{self, DeletedView, DocumentView, json_text, path_id},
-    endpoint::{Call, Endpoint, written_document},
+    documents::{self, DeletedView, DocumentView},
+    endpoint::{Call, Endpoint, JsonBody, NoBody, OptionalBody, written_document},
     kinds::{Audience, ChannelAction, NotificationChannel, Scene},
     request::{
-        body::{Nothing, parse, parse_or_empty},
         check::Check,
-        headers::{self, Reading},
+        headers::{Expected, Reading},
     },
     response::{
         page::PageView,
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
+        typed::{Created, Json, TypedReply},
     },
     shared::settings::settings_in,
     state::ApiState,
 };
 use agora_connectors::OutgoingMessage;
 use agora_domain::{
-    Command, Document,
-    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
+    Document,
+    document::{DocumentBody, DocumentId, DocumentRequest, ListKey},
+    id::PrefixedId,
     messages::Medium,
     people::{Permission, Role, Staff, StaffStatus},
 };
@@ -52,41 +52,28 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::write(Method::POST, ALL, "createNotificationChannel", create)
             .needs(Permission::NotificationsWrite)
-            .about("Adds a channel. One for e-mail also needs `staff:write`. Secrets are never returned.")
-            .body::<NewNotificationChannel>()
-            .creates::<NotificationChannelView>(),
+            .about("Adds a channel. One for e-mail also needs `staff:write`. Secrets are never returned."),
         Endpoint::get(ALL, Access::Shop, "listNotificationChannels", list)
             .needs(Permission::NotificationsRead)
             .about("Lists the channels, oldest first.")
-            .reads(&["limit", "cursor"])
-            .returns::<PageView<NotificationChannelView>>(),
+            .reads(&["limit", "cursor"]),
         Endpoint::get(ONE, Access::Shop, "getNotificationChannel", read)
             .needs(Permission::NotificationsRead)
-            .about("Returns a channel.")
-            .returns::<NotificationChannelView>(),
+            .about("Returns a channel."),
         Endpoint::write(Method::PATCH, ONE, "changeNotificationChannel", change)
             .needs(Permission::NotificationsWrite)
-            .about("Changes or disables a channel, if `If-Match` names its version. Omitted settings are kept.")
-            .versioned()
-            .body::<NotificationChannelPatch>()
-            .returns::<NotificationChannelView>(),
+            .about("Changes or disables a channel, if `If-Match` names its version. Omitted settings are kept."),
         Endpoint::write(Method::DELETE, ONE, "deleteNotificationChannel", delete)
             .needs(Permission::NotificationsWrite)
-            .about("Deletes a channel, if `If-Match` names its version.")
-            .versioned()
-            .returns::<DeletedView>(),
+            .about("Deletes a channel, if `If-Match` names its version."),
         Endpoint::act(Method::POST, CHECK, "checkNotificationChannel", check)
             .needs(Permission::NotificationsWrite)
             .requires(Access::Shop)
             .about("Sends a test message, also through a disabled channel. A failure contains the service's own error.")
-            .optional_body::<ChannelTestMessage>()
-            .may_fail_with(&[Code::ProviderError])
-            .returns::<NotificationChannelCheck>(),
+            .may_fail_with(&[Code::ProviderError]),
         Endpoint::write(Method::POST, RESUME, "resumeNotificationChannel", resume)
             .needs(Permission::NotificationsWrite)
-            .about("Lets a channel send again after a restore. This also needs `staff:write`.")
-            .optional_body::<Nothing>()
-            .returns::<NotificationChannelView>(),
+            .about("Lets a channel send again after a restore. This also needs `staff:write`."),
     ]
 }
 
@@ -125,10 +112,13 @@ fn show(api: &ApiState, document: &Document, log_index: u64) -> ApiResult<Notifi
     })
 }
 
-fn show_written(call: &Call, written: &Written, success: Success) -> ApiResult<Reply> {
+fn show_written<const STATUS: u16>(
+    call: &Call,
+    written: &Written,
+) -> ApiResult<TypedReply<NotificationChannelView, STATUS>> {
     let document = written_document(written)?;
-    let reply = Reply::json(success, &show(&call.api, document, written.index)?);
-    Ok(reply.version(document.version).written(written.index, written.replayed))
+    let reply = TypedReply::new(&show(&call.api, document, written.index)?);
+    Ok(reply.version(document.version).written(written))
 }
 
 /// The mail server sees the links that reset passwords, so choosing it gives access to every account.
@@ -185,85 +175,87 @@ fn explain_second_channel(mut problem: Box<Problem>) -> Box<Problem> {
     problem
 }
 
-async fn create(mut call: Call) -> ApiResult<Reply> {
-    let new = parse::<NewNotificationChannel>(&call.body().await?)?;
+async fn create(
+    call: Call,
+    JsonBody(new): JsonBody<NewNotificationChannel>,
+) -> ApiResult<Created<NotificationChannelView>> {
     check_owner(&call, new.medium())?;
     let owner = first_owner(&call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?)?;
     let level = call.api.shop.cluster().journal().feature_level();
     let channel = new.check(call.api.part::<ChannelClients>(), own_lineage(&call.api)?, level, owner)?;
     check_reader(&call, &channel)?;
-    let operation = DocumentOperation::Create(json_text(&channel));
-    let request = DocumentRequest { kind: NotificationChannel::KIND.number, id: None, if_version: None, operation };
-    let written = call.write(Command::Document(request)).await.map_err(explain_second_channel)?;
-    let id = DocumentId::<NotificationChannel>::from(written_document(&written)?.id);
-    Ok(show_written(&call, &written, Success::Created)?.at(format!("{ALL}/{id}")))
+    let written = call.write(DocumentRequest::create(&channel)).await.map_err(explain_second_channel)?;
+    Ok(show_written(&call, &written)?.at(documents::location::<NotificationChannel>(&written, ALL)?))
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
-    documents::page::<NotificationChannel, _>(&call, ListKey::ALL, |_, document| {
+async fn list(call: Call) -> ApiResult<Json<PageView<NotificationChannelView>>> {
+    documents::page_of::<NotificationChannel, _>(&call, ListKey::ALL, |_, document| {
         show(&call.api, document, document.index).map(Some)
     })
     .await
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
-    let id = path_id::<NotificationChannel>(&call)?;
+async fn read(call: Call, id: DocumentId<NotificationChannel>) -> ApiResult<Json<NotificationChannelView>> {
     let view = call.view(Reading::One).await?;
     let document = documents::find(&view, id)?;
-    let reply = Reply::json(Success::Ok, &show(&call.api, &document, document.index)?);
-    Ok(reply.version(document.version).read(view.index(), view.staleness()))
+    let reply = Json::new(&show(&call.api, &document, document.index)?);
+    Ok(reply.version(document.version).read(&view))
 }
 
 /// Settings are checked as a whole, so the patch is merged here and written for the version it was
 /// merged into.
-async fn change(mut call: Call) -> ApiResult<Reply> {
-    let (id, expected) = (path_id::<NotificationChannel>(&call)?, headers::if_match(&call.headers)?);
-    let patch = parse::<NotificationChannelPatch>(&call.body().await?)?;
+async fn change(
+    call: Call,
+    id: DocumentId<NotificationChannel>,
+    expected: Expected,
+    JsonBody(patch): JsonBody<NotificationChannelPatch>,
+) -> ApiResult<Json<NotificationChannelView>> {
     let document = documents::find(&call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?, id)?;
     let channel: NotificationChannel = document.read()?;
     check_owner(&call, channel.medium)?;
-    let command = |version, operation| {
-        let (kind, id) = (document.kind, Some(document.id));
-        Command::Document(DocumentRequest { kind, id, if_version: Some(version), operation })
-    };
     // The fingerprint is that of the patch, because a retry may find another content. It is stored, so
     // it covers only a keyed hash of the secrets.
-    let patch_hash = json_text(&call.secret("notification channel", &patch.fingerprint())?);
-    let key = call.key(&command(expected.fingerprint(), DocumentOperation::Patch(patch_hash)))?;
+    let patch_hash = call.secret("notification channel", &patch.fingerprint())?;
+    let hashed = DocumentRequest::patch::<NotificationChannel>(document.id, &patch_hash);
+    let key = call.key(&hashed.if_version(expected.fingerprint()).into())?;
     let channel = patch.apply(Check::default(), call.api.part::<ChannelClients>(), channel)?;
     check_reader(&call, &channel)?;
-    let put = command(expected.choose(document.version), DocumentOperation::Put(json_text(&channel)));
+    let put = DocumentRequest::put(document.id, &channel).if_version(expected.choose(document.version));
     let written = call.write_under(key, put).await.map_err(explain_second_channel)?;
-    show_written(&call, &written, Success::Ok)
+    show_written(&call, &written)
 }
 
-async fn delete(call: Call) -> ApiResult<Reply> {
-    let (id, expected) = (path_id::<NotificationChannel>(&call)?, headers::if_match(&call.headers)?);
+async fn delete(call: Call, id: DocumentId<NotificationChannel>, expected: Expected) -> ApiResult<Json<DeletedView>> {
     // A retry finds no channel, and gets its stored answer.
     let stored = call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?.document(id)?;
     if let Some(document) = stored {
         let channel: NotificationChannel = document.read()?;
         check_owner(&call, channel.medium)?;
     }
-    let written = documents::change(&call, id, Some(&expected), DocumentOperation::Remove).await?;
+    let removal = DocumentRequest::remove::<NotificationChannel>(id.uid());
+    let written = documents::write_expected(&call, None, removal, Some(&expected)).await?;
     let deleted = DeletedView { id: id.to_string(), deleted: true, log_index: written.index };
-    Ok(Reply::json(Success::Ok, &deleted).written(written.index, written.replayed))
+    Ok(Json::new(&deleted).written(&written))
 }
 
-async fn resume(mut call: Call) -> ApiResult<Reply> {
-    let id = path_id::<NotificationChannel>(&call)?;
-    parse_or_empty::<Nothing>(&call.body().await?)?;
+async fn resume(
+    call: Call,
+    id: DocumentId<NotificationChannel>,
+    _: NoBody,
+) -> ApiResult<Json<NotificationChannelView>> {
     if !call.may(Permission::StaffWrite) {
         return Err(Problem::new(Code::Forbidden, "resuming a channel needs the permission staff:write: ask an owner"));
     }
-    let action = json_text(&ChannelAction::Resume { lineage: own_lineage(&call.api)? });
-    let written = documents::change(&call, id, None, DocumentOperation::Perform(action)).await?;
-    show_written(&call, &written, Success::Ok)
+    let action = ChannelAction::Resume { lineage: own_lineage(&call.api)? };
+    let written = call.write(DocumentRequest::perform::<NotificationChannel>(id.uid(), &action)).await?;
+    show_written(&call, &written)
 }
 
-async fn check(mut call: Call) -> ApiResult<Reply> {
-    let id = path_id::<NotificationChannel>(&call)?;
-    let given = parse_or_empty::<ChannelTestMessage>(&call.body().await?)?;
+async fn check(
+    call: Call,
+    id: DocumentId<NotificationChannel>,
+    OptionalBody(given): OptionalBody<ChannelTestMessage>,
+) -> ApiResult<Json<NotificationChannelCheck>> {
     let (channel, shop_name): (NotificationChannel, String) = {
         let view = call.view(Reading::One).await?;
         (
@@ -274,9 +266,7 @@ async fn check(mut call: Call) -> ApiResult<Reply> {
     let language = call.api.shop.rules()?.languages.own;
     let message = test_message(&channel, given, shop_name, call.api.languages().get(language), call.api.new_trace())?;
     match timeout(CHECK_TIMEOUT, send_test(&call.api, &channel, &message)).await {
-        Ok(Ok((receipt, delivered))) => {
-            Ok(Reply::json(Success::Ok, &NotificationChannelCheck { accepted: true, receipt, delivered }))
-        }
+        Ok(Ok((receipt, delivered))) => Ok(Json::new(&NotificationChannelCheck { accepted: true, receipt, delivered })),
         Ok(Err(failure)) => Err(Problem::new(Code::ProviderError, failure.to_string())),
         Err(_) => {
             let detail = format!("no response within {CHECK_TIMEOUT:?}: check the address, and the node's firewall");
@@ -295,14 +285,10 @@ fn test_message(
     let mut check = Check::default();
     let to = given.recipient.0.or_else(|| channel.staff_recipients.first().cloned());
     if to.is_none() && matches!(channel.medium, Medium::Email | Medium::Sms | Medium::Wechat | Medium::Alipay) {
-        check.wrong(format_args!("/recipient"), "REQUIRED", format_args!("is required"));
+        check.wrong("/recipient", "REQUIRED", "is required");
     }
     if given.template_id.0.is_none() && channel.service.needs_template() {
-        check.wrong(
-            format_args!("/template_id"),
-            "REQUIRED",
-            format_args!("is required: this service sends no free text"),
-        );
+        check.wrong("/template_id", "REQUIRED", "is required: this service sends no free text");
     }
     let [subject, words] = ["subject", "text"].map(|name| language.named(TextArea::Messages, "channel_test", name));
     let message = OutgoingMessage {

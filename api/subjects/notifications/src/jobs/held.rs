@@ -15,7 +15,7 @@ use agora_api_base::{
 use agora_domain::{
     Command, Document, Uid,
     calls::CallAttempts,
-    document::{DocumentId, DocumentOperation, DocumentRequest},
+    document::{DocumentId, DocumentRequest},
     time::Timestamp,
 };
 use tokio::time::Instant;
@@ -91,11 +91,6 @@ fn replacement(
 
     let send_ms = message.send_at.ms().max(now_ms);
     let due = Notification { send_at: Timestamp::clamped(send_ms), calls: CallAttempts::at(send_ms), ..message };
-    let removal = DocumentRequest {
-        kind: document.kind,
-        id: Some(document.id),
-        if_version: Some(document.version),
-        operation: DocumentOperation::Remove,
-    };
+    let removal = DocumentRequest::remove::<Notification>(document.id).if_version(document.version);
     Ok(vec![removal, due.create()])
 }

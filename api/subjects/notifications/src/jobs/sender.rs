@@ -22,7 +22,7 @@ use agora_connectors::{MessageClient, OutgoingMessage, SendFailure};
 use agora_domain::{
     Command, Document, Uid,
     calls::FAILURES_MAX,
-    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, to_json},
+    document::{DocumentId, DocumentRequest},
     id::PrefixedId,
     messages::Medium,
     shop::ShopLanguage,
@@ -129,8 +129,7 @@ impl MessageSender {
                 return dropped(NOT_DUE);
             }
             // Most orders are paid in time, and their reminders would fill the log.
-            let (kind, operation) = (Notification::KIND.number, DocumentOperation::Remove);
-            return Ok(SendPlan::Skip(DocumentRequest { kind, id: Some(id), if_version: None, operation }));
+            return Ok(SendPlan::Skip(DocumentRequest::remove::<Notification>(id)));
         }
         let is_inherited = self.api.lineage().is_none_or(|lineage| !message.is_of_lineage(lineage));
         // The buyer may have paid in the lost history.
@@ -207,9 +206,7 @@ impl MessageSender {
                 Medium::Alipay => RecipientAction::UseAlipayConsent { template_id },
                 _ => RecipientAction::UseConsent { template_id },
             };
-            let action = to_json(&used).expect("an action has no map");
-            let (kind, operation) = (MessageRecipient::KIND.number, DocumentOperation::Perform(action));
-            used_consent = Some(DocumentRequest { kind, id: Some(recipient), if_version: None, operation });
+            used_consent = Some(DocumentRequest::perform::<MessageRecipient>(recipient, &used));
         }
         let (combined, code) = (Vec::new(), variables.code);
         let ready = ReadyMessage { channel_id, channel, language, outgoing, combined, used_consent, code };

@@ -23,7 +23,7 @@ use agora_domain::{
     buyers::Customer,
     calls::CallAttempts,
     country::mobile_number,
-    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    document::DocumentRequest,
     messages::Medium,
     time::{DAY_MS, MINUTE_MS, Timestamp},
 };
@@ -177,7 +177,5 @@ pub(super) fn postponement(
     let send_ms = now_ms.max(order.created_ms()) + age_ms.max(LASTING_MS);
     let later =
         Notification { send_at: Timestamp::clamped(send_ms), calls: CallAttempts::at(send_ms), ..message.clone() };
-    let operation = DocumentOperation::Remove;
-    let removal = DocumentRequest { kind: Notification::KIND.number, id: Some(id), if_version: None, operation };
-    Ok(Some(vec![later.create(), removal]))
+    Ok(Some(vec![later.create(), DocumentRequest::remove::<Notification>(id)]))
 }

@@ -9,15 +9,12 @@ use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
     access::identity::read,
     documents::create_once,
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, SentBody},
     kinds::{Notification, Scene},
-    request::{
-        body::{Nothing, parse},
-        check::Check,
-    },
+    request::{body::Nothing, check::Check},
     response::{
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
+        typed::Accepted,
     },
     shared::buyers::{
         check_buyer_email,
@@ -36,7 +33,6 @@ use agora_domain::{
 };
 use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_json::json;
 
 use crate::templates::{Variables, render};
 
@@ -51,14 +47,10 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::sign_in("/api/v2/subscribers", "requestSubscription", request)
             .about("Sends an address the link with which its owner subscribes to the newsletter.")
-            .body::<SubscriptionRequest>()
-            .may_fail_with(&[Code::MailUnavailable])
-            .starts::<Nothing>(),
+            .may_fail_with(&[Code::MailUnavailable]),
         Endpoint::sign_in("/api/v2/subscribers/confirm", "confirmSubscription", confirm)
             .about("Subscribes the address that was sent this link, and stores the proof.")
-            .body::<SubscriptionConfirmation>()
-            .may_fail_with(&[Code::LinkExpired])
-            .starts::<Nothing>(),
+            .may_fail_with(&[Code::LinkExpired]),
     ]
 }
 
@@ -76,9 +68,9 @@ struct SubscriptionConfirmation {
     token: String,
 }
 
-async fn request(mut call: Call) -> ApiResult<Reply> {
+async fn request(call: Call, sent: ApiResult<SentBody<SubscriptionRequest>>) -> ApiResult<Accepted<Nothing>> {
     call.count_write()?;
-    let given = parse::<SubscriptionRequest>(&call.body().await?)?;
+    let given = sent?.parse()?;
     let mut check = Check::default();
     let email = check_buyer_email(&mut check, &given.email);
     let email = check.done(email)?;
@@ -92,7 +84,7 @@ async fn request(mut call: Call) -> ApiResult<Reply> {
     if let Some(mail) = mail {
         create_once(&call, &mail).await?;
     }
-    Ok(Reply::json(Success::Accepted, &json!({})))
+    Ok(crate::empty_reply())
 }
 
 fn check_available(api: &ApiState, view: &ReadView) -> ApiResult<()> {
@@ -161,9 +153,9 @@ pub fn variables(
     }))
 }
 
-async fn confirm(mut call: Call) -> ApiResult<Reply> {
+async fn confirm(call: Call, sent: ApiResult<SentBody<SubscriptionConfirmation>>) -> ApiResult<Accepted<Nothing>> {
     call.count_write()?;
-    let SubscriptionConfirmation { token } = parse(&call.body().await?)?;
+    let SubscriptionConfirmation { token } = sent?.parse()?;
     let expired = || Problem::new(Code::LinkExpired, "the link has expired: sign up again");
     let id = call.api.tokens.linked_id(TOKEN_PURPOSE, &token).ok_or_else(expired)?;
 
@@ -174,7 +166,7 @@ async fn confirm(mut call: Call) -> ApiResult<Reply> {
     drop(view);
 
     if consent.is_subscribed() {
-        return Ok(Reply::json(Success::Accepted, &json!({})));
+        return Ok(crate::empty_reply());
     }
     let has_decided_since =
         consent.subscriber.as_ref().is_some_and(|(stored, _)| stored.updated_ms > document.created_ms);
@@ -198,5 +190,5 @@ async fn confirm(mut call: Call) -> ApiResult<Reply> {
         proof: Some(proof),
     };
     consent.store(&call, &subscriber).await?;
-    Ok(Reply::json(Success::Accepted, &json!({})))
+    Ok(crate::empty_reply())
 }

@@ -4,20 +4,11 @@ use agora_actors::ReadView;
 use agora_api_base::{
     access::{auth::Access, misuse::WatchedClient},
     documents::{self, DocumentView, path_id},
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, NoBody},
     forms::{Form, replace},
     kinds::NewsletterSettings,
-    request::{
-        body::{Nothing, parse_or_empty},
-        headers::Reading,
-        parameters,
-    },
-    response::{
-        page::PageView,
-        problem::{ApiResult, Success},
-        reply::Reply,
-        text::Text,
-    },
+    request::{body::Nothing, headers::Reading, parameters},
+    response::{page::PageView, problem::ApiResult, text::Text, typed::Json},
     shared::buyers::mail_consent::MailConsent,
 };
 use agora_domain::{
@@ -29,7 +20,6 @@ use agora_domain::{
 use http::Method;
 use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::json;
 
 const SETTINGS: &str = "/api/v2/config/newsletter";
 static FORM: Form<NewsletterSettings> = Form::plain();
@@ -46,18 +36,14 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::CustomersRead)
             .about("Lists the addresses that have subscribed or unsubscribed, newest first.")
             .reads(&["email", "limit", "cursor"])
-            .describes(|name| (name == "email").then(|| parameters::like("ada@example.com", "Selects one address.")))
-            .returns::<PageView<SubscriberView>>(),
+            .describes(|name| (name == "email").then(|| parameters::like("ada@example.com", "Selects one address."))),
         Endpoint::get("/api/v2/subscribers/{subscriber_id}", Access::Shop, "getSubscriber", read)
             .needs(Permission::CustomersRead)
-            .about("Returns a subscriber with the proof of the consent.")
-            .returns::<SubscriberView>(),
+            .about("Returns a subscriber with the proof of the consent."),
         Endpoint::act(Method::POST, "/api/v2/subscribers/{subscriber_id}/unsubscribe", "endSubscription", end)
             .needs(Permission::CustomersWrite)
             .requires(Access::Shop)
-            .about("Stops all offers to an address, until its owner signs up again.")
-            .optional_body::<Nothing>()
-            .returns::<Nothing>(),
+            .about("Stops all offers to an address, until its owner signs up again."),
     ]
 }
 
@@ -89,23 +75,24 @@ fn shown(call: &Call, view: &ReadView, document: &Document) -> ApiResult<Subscri
     })
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
+async fn list(call: Call) -> ApiResult<Json<PageView<SubscriberView>>> {
     let key = call.query()?.given("email").map_or(ListKey::ALL, |email| Subscriber::with_email(email.trim()));
-    documents::sorted_page::<Subscriber, _>(&call, key, true, |view, document| shown(&call, view, document).map(Some))
-        .await
+    documents::sorted_page_of::<Subscriber, _>(&call, key, true, |view, document| {
+        shown(&call, view, document).map(Some)
+    })
+    .await
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
+async fn read(call: Call) -> ApiResult<Json<SubscriberView>> {
     let view = call.view(Reading::One).await?;
     let document = documents::find(&view, path_id::<Subscriber>(&call)?)?;
-    Ok(Reply::json(Success::Ok, &shown(&call, &view, &document)?).read(view.index(), view.staleness()))
+    Ok(Json::new(&shown(&call, &view, &document)?).read(&view))
 }
 
-async fn end(mut call: Call) -> ApiResult<Reply> {
-    let Nothing {} = parse_or_empty(&call.body().await?)?;
+async fn end(call: Call, _: NoBody) -> ApiResult<Json<Nothing>> {
     let view = call.view(Reading::One).await?;
     let subscriber: Subscriber = documents::find(&view, path_id::<Subscriber>(&call)?)?.read()?;
 
     MailConsent::of(&view, &subscriber.email)?.unsubscribe(&call).await?;
-    Ok(Reply::json(Success::Ok, &json!({})))
+    Ok(crate::empty_reply())
 }

@@ -7,14 +7,13 @@ use agora_api_base::{
     endpoint::{Call, Endpoint},
     request::body::Nothing,
     response::{
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
+        typed::{Accepted, Json},
     },
     shared::buyers::mail_consent::MailConsent,
     state::ApiState,
 };
 use agora_domain::{AccountId, Uid, buyers::Customer, shop::ShopLanguage};
-use serde_json::json;
 
 use crate::restock::unsubscribe::{UnsubscribePage, lead_to, parameter};
 
@@ -24,11 +23,9 @@ const TOKEN_PURPOSE: &str = "unsubscription";
 pub fn endpoints() -> Vec<Endpoint> {
     let all = [
         Endpoint::callback(PATH, "unsubscribeFromOffers", unsubscribe)
-            .about("Stops the newsletter and all other offers to an address. The body is ignored.")
-            .starts::<Nothing>(),
+            .about("Stops the newsletter and all other offers to an address. The body is ignored."),
         Endpoint::get(PATH, Access::SignIn, "openOffersUnsubscribePage", open)
-            .about("Leads a browser to the page that stops all offers to an address.")
-            .returns::<UnsubscribePage>(),
+            .about("Leads a browser to the page that stops all offers to an address."),
     ];
     all.map(|one| one.reads(&["token"]).describes(parameter).may_fail_with(&[Code::LinkExpired])).into()
 }
@@ -61,7 +58,7 @@ fn recipient_in(call: &Call) -> ApiResult<(String, Option<AccountId>)> {
 }
 
 /// It is not counted as a write of its network, because one mail provider sends the clicks of many readers.
-async fn unsubscribe(call: Call) -> ApiResult<Reply> {
+async fn unsubscribe(call: Call) -> ApiResult<Accepted<Nothing>> {
     let (email, account) = recipient_in(&call)?;
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     let consent = MailConsent::of(&view, &email)?;
@@ -72,10 +69,10 @@ async fn unsubscribe(call: Call) -> ApiResult<Reply> {
     if is_known || owner.is_some_and(|owner| owner.erased_at.is_none()) {
         consent.unsubscribe(&call).await?;
     }
-    Ok(Reply::json(Success::Accepted, &json!({})))
+    Ok(crate::empty_reply())
 }
 
-async fn open(call: Call) -> ApiResult<Reply> {
+async fn open(call: Call) -> ApiResult<Json<UnsubscribePage>> {
     let (email, account) = recipient_in(&call)?;
     let link = StopLink::new(&call.api, &email, account);
     Ok(lead_to(format!("/account#unsubscribe={}", link.token)))

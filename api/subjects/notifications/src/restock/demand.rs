@@ -9,11 +9,11 @@ use agora_api_base::{
     kinds::RestockRequest,
     request::headers::Reading,
     response::{
-        problem::{ApiResult, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Problem},
         schema::{about, id},
         text::Text,
         time::Time,
+        typed::Json,
     },
 };
 use agora_domain::{SkuId, id::PrefixedId, people::Permission};
@@ -33,8 +33,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::StockRead)
             .about("Lists the SKUs for which people have requested an e-mail, the most wanted first.")
             .reads(&["sku_id", "limit"])
-            .describes(|name| (name == "sku_id").then(|| about(id(SkuId::PREFIX), "Selects one SKU.")))
-            .returns::<StockDemandList>(),
+            .describes(|name| (name == "sku_id").then(|| about(id(SkuId::PREFIX), "Selects one SKU."))),
     ]
 }
 
@@ -58,14 +57,14 @@ struct StockDemandList {
     as_of_index: u64,
 }
 
-async fn most_wanted(call: Call) -> ApiResult<Reply> {
+async fn most_wanted(call: Call) -> ApiResult<Json<StockDemandList>> {
     let query = call.query()?;
     let only = query.read_given("sku_id", "the id of a SKU", |text| SkuId::parse_prefixed(text).ok())?;
     let limit = query.limit()?;
     let view = call.view(Reading::One).await?;
     let (index, staleness) = (view.index(), view.staleness());
     let body = call.api.shop.run_blocking(move || ranking(&view, only, limit)).await.map_err(Problem::storage)??;
-    Ok(Reply::json(Success::Ok, &body).read(index, staleness))
+    Ok(Json::new(&body).read_at(index, staleness))
 }
 
 fn ranking(view: &ReadView, only: Option<SkuId>, limit: usize) -> ApiResult<StockDemandList> {

@@ -10,22 +10,18 @@ use agora_api_base::{
     access::{identity::read, mail_links::announces_stock},
     config::ApiConfig,
     documents::create_once,
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, SentBody},
     kinds::{RestockAction, RestockRequest, RestockStatus},
     parts::Part,
-    request::{
-        body::{Nothing, parse},
-        check::Check,
-        inputs::GivenId,
-    },
+    request::{body::Nothing, check::Check, inputs::GivenId},
     response::{
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
+        typed::Accepted,
     },
     shared::buyers::{check_buyer_email, language::accepted_language},
 };
 use agora_domain::{
-    Command, SkuId, Uid,
+    Command, ErrorText, SkuId, Uid,
     buyers::Customer,
     document::{AUDIT_LEVEL, ListKey},
     id::PrefixedId,
@@ -33,7 +29,6 @@ use agora_domain::{
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::json;
 use tokio::{sync::Mutex, time::timeout};
 
 use super::{confirmation, mail::mailbox_in, rows::orderable_units};
@@ -59,18 +54,12 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::sign_in("/api/v2/stock/requests", "requestRestockMail", request)
             .about("Requests one e-mail for the time at which a sold-out SKU can be ordered again.")
-            .body::<NewRestockRequest>()
-            .may_fail_with(&[Code::MailUnavailable, Code::NotFound, Code::InvalidTransition, Code::LimitExceeded])
-            .starts::<RestockRequested>(),
+            .may_fail_with(&[Code::MailUnavailable, Code::NotFound, Code::InvalidTransition, Code::LimitExceeded]),
         Endpoint::sign_in("/api/v2/stock/requests/confirm", "confirmRestockRequests", confirm)
             .about("Confirms the requests of the address that was sent this link.")
-            .body::<RestockConfirmation>()
-            .may_fail_with(&[Code::LinkExpired])
-            .starts::<Nothing>(),
+            .may_fail_with(&[Code::LinkExpired]),
         Endpoint::sign_in("/api/v2/stock/requests/withdraw", "withdrawRestockRequests", withdraw)
-            .about("Withdraws the requests that were made with a token, or all of the address that was sent it.")
-            .body::<RestockWithdrawal>()
-            .starts::<Nothing>(),
+            .about("Withdraws the requests that were made with a token, or all of the address that was sent it."),
     ]
 }
 
@@ -111,8 +100,11 @@ struct RestockWithdrawal {
 fn checked_hash(check: &mut Check, token: &str) -> String {
     let chars = token.chars().count();
     if !(TOKEN_CHARS_MIN..=TOKEN_CHARS_MAX).contains(&chars) {
-        let message = format_args!("must have {TOKEN_CHARS_MIN} to {TOKEN_CHARS_MAX} characters, has {chars}");
-        check.wrong(format_args!("/token"), "WRONG_LENGTH", message);
+        let message = ErrorText::new("must have {min} to {max} characters, has {count}")
+            .with("min", TOKEN_CHARS_MIN)
+            .with("max", TOKEN_CHARS_MAX)
+            .with("count", chars);
+        check.wrong("/token", "WRONG_LENGTH", message);
     }
     RestockRequest::hash_of_token(token)
 }
@@ -138,9 +130,9 @@ fn check_sold_out(call: &Call, view: &ReadView, sku: SkuId) -> ApiResult<()> {
     }
 }
 
-async fn request(mut call: Call) -> ApiResult<Reply> {
+async fn request(call: Call, sent: ApiResult<SentBody<NewRestockRequest>>) -> ApiResult<Accepted<RestockRequested>> {
     call.count_write()?;
-    let given = parse::<NewRestockRequest>(&call.body().await?)?;
+    let given = sent?.parse()?;
     let mut check = Check::default();
     let sku = check.read("/sku_id", given.sku_id);
     let email = check_buyer_email(&mut check, &given.email);
@@ -189,12 +181,12 @@ async fn request(mut call: Call) -> ApiResult<Reply> {
         create_once(&call, &mail).await?;
     }
     let body = RestockRequested { needs_confirmation: needs_confirmation.then_some(true) };
-    Ok(Reply::json(Success::Accepted, &body))
+    Ok(Accepted::new(&body))
 }
 
-async fn confirm(mut call: Call) -> ApiResult<Reply> {
+async fn confirm(call: Call, sent: ApiResult<SentBody<RestockConfirmation>>) -> ApiResult<Accepted<Nothing>> {
     call.count_write()?;
-    let RestockConfirmation { token } = parse(&call.body().await?)?;
+    let RestockConfirmation { token } = sent?.parse()?;
     let expired = || Problem::new(Code::LinkExpired, "the link or its request has expired: make the request again");
     let mailbox = confirmation::mailbox_in(&call.api, &token).ok_or_else(expired)?;
     let mut known =
@@ -209,12 +201,12 @@ async fn confirm(mut call: Call) -> ApiResult<Reply> {
         let command = Command::Documents(known.iter().map(|(id, _)| action.on(*id, None)).collect());
         call.write_once(command).await?;
     }
-    Ok(Reply::json(Success::Accepted, &json!({})))
+    Ok(crate::empty_reply())
 }
 
-async fn withdraw(mut call: Call) -> ApiResult<Reply> {
+async fn withdraw(call: Call, sent: ApiResult<SentBody<RestockWithdrawal>>) -> ApiResult<Accepted<Nothing>> {
     call.count_write()?;
-    let RestockWithdrawal { token } = parse(&call.body().await?)?;
+    let RestockWithdrawal { token } = sent?.parse()?;
     let mut check = Check::default();
     let hash = checked_hash(&mut check, &token);
     check.done(Some(()))?;
@@ -222,7 +214,7 @@ async fn withdraw(mut call: Call) -> ApiResult<Reply> {
     withdraw_all(&call, list).await
 }
 
-pub(super) async fn withdraw_all(call: &Call, list: ListKey) -> ApiResult<Reply> {
+pub(super) async fn withdraw_all(call: &Call, list: ListKey) -> ApiResult<Accepted<Nothing>> {
     let mut open = requests_in(&read(&call.api, Consistency::Linearizable, None).await?, list)?;
     open.retain(|(_, request)| request.status != RestockStatus::Withdrawn);
     if !open.is_empty() {
@@ -230,5 +222,5 @@ pub(super) async fn withdraw_all(call: &Call, list: ListKey) -> ApiResult<Reply>
         let command = Command::Documents(open.iter().map(|(id, _)| action.on(*id, None)).collect());
         call.write_once(command).await?;
     }
-    Ok(Reply::json(Success::Accepted, &json!({})))
+    Ok(crate::empty_reply())
 }

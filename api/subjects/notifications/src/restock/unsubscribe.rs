@@ -8,9 +8,9 @@ use agora_api_base::{
     kinds::RestockRequest,
     request::body::Nothing,
     response::{
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
         schema::{about, string},
+        typed::{Accepted, Json},
     },
     shared::settings::settings_in,
     state::ApiState,
@@ -31,11 +31,9 @@ const PATH: &str = "/api/v2/stock/requests/unsubscribe";
 pub fn endpoints() -> Vec<Endpoint> {
     let all = [
         Endpoint::callback(PATH, "unsubscribeFromRestockMails", unsubscribe)
-            .about("Withdraws all requests of an address, for the button of a mail program. The body is ignored.")
-            .starts::<Nothing>(),
+            .about("Withdraws all requests of an address, for the button of a mail program. The body is ignored."),
         Endpoint::get(PATH, Access::SignIn, "openUnsubscribePage", open)
-            .about("Leads a browser to the page that withdraws all requests of an address.")
-            .returns::<UnsubscribePage>(),
+            .about("Leads a browser to the page that withdraws all requests of an address."),
     ];
     all.map(|one| one.reads(&["token"]).describes(parameter).may_fail_with(&[Code::LinkExpired])).into()
 }
@@ -63,18 +61,18 @@ fn token_of(call: &Call) -> ApiResult<(String, Uid)> {
     Ok((token, mailbox))
 }
 
-async fn unsubscribe(call: Call) -> ApiResult<Reply> {
+async fn unsubscribe(call: Call) -> ApiResult<Accepted<Nothing>> {
     let (_, mailbox) = token_of(&call)?;
     call.count_write()?;
     withdraw_all(&call, RestockRequest::of_mailbox(mailbox)).await
 }
 
-async fn open(call: Call) -> ApiResult<Reply> {
+async fn open(call: Call) -> ApiResult<Json<UnsubscribePage>> {
     let (token, _) = token_of(&call)?;
     Ok(lead_to(format!("/account#stop={token}")))
 }
 
-pub fn lead_to(page: String) -> Reply {
+pub fn lead_to(page: String) -> Json<UnsubscribePage> {
     let refresh = format!("0; url={page}");
-    Reply::json(Success::Ok, &UnsubscribePage { page }).with_header(REFRESH, &refresh)
+    Json::new(&UnsubscribePage { page }).with_header(REFRESH, &refresh)
 }

@@ -9,7 +9,7 @@ use agora_api_base::{
     response::problem::{ApiResult, FieldError, Problem},
     state::ApiState,
 };
-use agora_domain::{messages::Medium, pricing::CheckedRule, shop::ShopLanguage};
+use agora_domain::{ErrorText, messages::Medium, pricing::CheckedRule, shop::ShopLanguage};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -66,7 +66,9 @@ impl TemplateDraft {
             for (field, text) in &template.parameters {
                 let value = one_line(&wording.filled(text));
                 if let Some(rule) = wechat::unmet_rule(field, &value) {
-                    let message = format!("must have {rule} for WeChat; with sample values it is \"{value}\"");
+                    let message = ErrorText::new("must have {rule} for WeChat; with sample values it is \"{value}\"")
+                        .with("rule", rule)
+                        .with("value", &value);
                     check.wrong(format_args!("/parameters/{field}"), "INVALID", message);
                 }
             }

@@ -3,23 +3,20 @@
 use agora_actors::ReadView;
 use agora_api_base::{
     access::auth::Access,
-    documents::{self, DocumentView, json_text, path_id, show_written},
-    endpoint::{Call, Endpoint, written_document},
+    documents::{self, DocumentView},
+    endpoint::{Call, Endpoint, JsonBody},
     kinds::{Audience, LINK_VARIABLE, NotificationTemplate, Scene, has_link_variable, scene_variables},
-    request::{
-        body::parse,
-        headers::{self, Reading},
-    },
+    request::headers::{Expected, Reading},
     response::{
         page::PageView,
-        problem::{ApiResult, Code, Success},
-        reply::Reply,
+        problem::{ApiResult, Code},
         schema::{self, about, one_of},
+        typed::{Created, Json},
     },
 };
 use agora_domain::{
-    Command,
-    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
+    document::{DocumentId, DocumentRequest},
+    id::PrefixedId,
     messages::Medium,
     people::Permission,
     shop::ShopLanguage,
@@ -34,7 +31,7 @@ use super::{
     drafts::{TemplateDraft, previewing_shop},
     rendering::RenderedMessage,
     samples::sample,
-    test_messages::{TemplateTest, TemplateTestResult, send_test},
+    test_messages::send_test,
     wording::{SendingShop, Wording},
 };
 
@@ -49,38 +46,28 @@ pub fn endpoints() -> Vec<Endpoint> {
                 "Lists each scene and medium in one language, with its variables, its default and the shop's template.",
             )
             .reads(&["language", "scene"])
-            .describes(parameter)
-            .returns::<PageView<SceneText>>(),
+            .describes(parameter),
         Endpoint::write(Method::POST, ALL, "createNotificationTemplate", create)
             .needs(Permission::NotificationsWrite)
-            .about("Replaces the default text of one scene, medium and language.")
-            .body::<TemplateDraft>()
-            .creates::<DocumentView<NotificationTemplate>>(),
+            .about("Replaces the default text of one scene, medium and language."),
         documents::read::<NotificationTemplate>(ONE, "getNotificationTemplate")
             .needs(Permission::NotificationsRead)
             .about("Returns one of the shop's templates."),
         Endpoint::write(Method::PUT, ONE, "replaceNotificationTemplate", replace)
-            .versioned()
             .needs(Permission::NotificationsWrite)
-            .about("Replaces a template, if `If-Match` names its version.")
-            .body::<TemplateDraft>()
-            .returns::<DocumentView<NotificationTemplate>>(),
+            .about("Replaces a template, if `If-Match` names its version."),
         documents::delete::<NotificationTemplate>(ONE, "deleteNotificationTemplate")
             .needs(Permission::NotificationsWrite)
             .about("Deletes a template, so that the default applies again."),
         Endpoint::act(Method::POST, "/api/v2/notification-templates/preview", "previewNotificationTemplate", preview)
             .requires(Access::Shop)
             .needs(Permission::NotificationsRead)
-            .about("Renders a draft, or the template in use, with sample values. Stores and sends nothing.")
-            .body::<TemplateDraft>()
-            .returns::<RenderedMessage>(),
+            .about("Renders a draft, or the template in use, with sample values. Stores and sends nothing."),
         Endpoint::act(Method::POST, "/api/v2/notification-templates/test-send", "testNotificationTemplate", send_test)
             .requires(Access::Shop)
             .needs(Permission::NotificationsWrite)
             .about("Sends a preview through a channel. Each request sends a message; a node sends 30 in an hour.")
-            .body::<TemplateTest>()
-            .may_fail_with(&[Code::ProviderError, Code::ProviderUnavailable])
-            .returns::<TemplateTestResult>(),
+            .may_fail_with(&[Code::ProviderError, Code::ProviderUnavailable]),
     ]
 }
 
@@ -137,7 +124,7 @@ fn scene_text(view: &ReadView, scene: Scene, wording: &Wording<'_>) -> ApiResult
     Ok(SceneText { scene, medium, language, audience: scene.audience(), variables, default, template: own })
 }
 
-async fn list_texts(call: Call) -> ApiResult<Reply> {
+async fn list_texts(call: Call) -> ApiResult<Json<PageView<SceneText>>> {
     let query = call.query()?;
     let language =
         query.read_given("language", "a language such as en or zh-CN", |tag| call.api.languages().nearest(tag))?;
@@ -152,12 +139,15 @@ async fn list_texts(call: Call) -> ApiResult<Reply> {
         }
     }
     let page = PageView { data, has_more: false, next_cursor: None, as_of_index: view.index() };
-    Ok(Reply::json(Success::Ok, &page).read(view.index(), view.staleness()))
+    Ok(Json::new(&page).read(&view))
 }
 
 /// Returns the content of the template in a request. `id` names the one that it replaces.
-async fn received(call: &mut Call, id: Option<DocumentId<NotificationTemplate>>) -> ApiResult<String> {
-    let draft: TemplateDraft = parse(&call.body().await?)?;
+async fn checked(
+    call: &Call,
+    draft: TemplateDraft,
+    id: Option<DocumentId<NotificationTemplate>>,
+) -> ApiResult<NotificationTemplate> {
     let view = call.view(Reading::One).await?;
     if !call.is_retry(&view)? {
         draft.check_language("", &call.api)?;
@@ -168,28 +158,29 @@ async fn received(call: &mut Call, id: Option<DocumentId<NotificationTemplate>>)
     {
         documents::find(&view, id)?;
     }
-    Ok(json_text(&template))
+    Ok(template)
 }
 
-async fn create(mut call: Call) -> ApiResult<Reply> {
-    let operation = DocumentOperation::Create(received(&mut call, None).await?);
-    let request = DocumentRequest { kind: NotificationTemplate::KIND.number, id: None, if_version: None, operation };
-    let written = call.write(Command::Document(request)).await?;
-    let document = written_document(&written)?;
-    let location = format!("{ALL}/{}", DocumentId::<NotificationTemplate>::from(document.id));
-    Ok(show_written::<NotificationTemplate>(&written, document, Success::Created)?.at(location))
+async fn create(
+    call: Call,
+    JsonBody(draft): JsonBody<TemplateDraft>,
+) -> ApiResult<Created<DocumentView<NotificationTemplate>>> {
+    let template = checked(&call, draft, None).await?;
+    documents::created(&call.write(DocumentRequest::create(&template)).await?, ALL)
 }
 
-async fn replace(mut call: Call) -> ApiResult<Reply> {
-    let (id, expected) = (path_id::<NotificationTemplate>(&call)?, headers::if_match(&call.headers)?);
-    let operation = DocumentOperation::Put(received(&mut call, Some(id)).await?);
-    let written = documents::change(&call, id, Some(&expected), operation).await?;
-    show_written::<NotificationTemplate>(&written, written_document(&written)?, Success::Ok)
+async fn replace(
+    call: Call,
+    id: DocumentId<NotificationTemplate>,
+    expected: Expected,
+    JsonBody(draft): JsonBody<TemplateDraft>,
+) -> ApiResult<Json<DocumentView<NotificationTemplate>>> {
+    let request = DocumentRequest::put(id.uid(), &checked(&call, draft, Some(id)).await?);
+    documents::shown(&documents::write_expected(&call, None, request, Some(&expected)).await?)
 }
 
-async fn preview(mut call: Call) -> ApiResult<Reply> {
-    let draft: TemplateDraft = parse(&call.body().await?)?;
+async fn preview(call: Call, JsonBody(draft): JsonBody<TemplateDraft>) -> ApiResult<Json<RenderedMessage>> {
     let view = call.view(Reading::One).await?;
     let content = draft.preview("", &call.api, &view)?;
-    Ok(Reply::json(Success::Ok, &content).read(view.index(), view.staleness()))
+    Ok(Json::new(&content).read(&view))
 }

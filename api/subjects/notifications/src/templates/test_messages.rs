@@ -8,13 +8,13 @@ use std::{collections::VecDeque, time::Duration};
 use agora_actors::ReadView;
 use agora_api_base::{
     config::ApiConfig,
-    endpoint::Call,
+    endpoint::{Call, JsonBody},
     kinds::NotificationChannel,
     parts::Part,
-    request::{body::parse, headers::Reading, inputs::Omittable},
+    request::{headers::Reading, inputs::Omittable},
     response::{
-        problem::{ApiResult, Code, FieldError, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, FieldError, Problem},
+        typed::Json,
     },
 };
 use agora_connectors::SendFailure;
@@ -82,7 +82,7 @@ impl TemplateTestTimes {
     }
 }
 
-fn invalid(pointer: &str, message: &str) -> Box<Problem> {
+fn invalid(pointer: &str, message: &'static str) -> Box<Problem> {
     Problem::invalid(FieldError::body(pointer, "INVALID", message))
 }
 
@@ -107,8 +107,10 @@ fn checked_recipient(view: &ReadView, channel: &NotificationChannel, given: &str
     if is_valid { Ok(given.to_owned()) } else { Err(invalid("/recipient", rule)) }
 }
 
-pub(super) async fn send_test(mut call: Call) -> ApiResult<Reply> {
-    let test: TemplateTest = parse(&call.body().await?)?;
+pub(super) async fn send_test(
+    call: Call,
+    JsonBody(test): JsonBody<TemplateTest>,
+) -> ApiResult<Json<TemplateTestResult>> {
     let (channel, message) = {
         let view = call.view(Reading::One).await?;
         let id = DocumentId::<NotificationChannel>::parse_prefixed(&test.channel_id);
@@ -124,7 +126,7 @@ pub(super) async fn send_test(mut call: Call) -> ApiResult<Reply> {
     };
     call.api.part::<TemplateTestTimes>().count(Instant::now())?;
     match channels::send_test(&call.api, &channel, &message).await {
-        Ok((receipt, delivered)) => Ok(Reply::json(Success::Ok, &TemplateTestResult { receipt, delivered })),
+        Ok((receipt, delivered)) => Ok(Json::new(&TemplateTestResult { receipt, delivered })),
         Err(SendFailure::Final(reason)) => Err(Problem::new(Code::ProviderError, reason)),
         Err(SendFailure::Temporary(reason) | SendFailure::Outage(reason)) => {
             Err(Problem::new(Code::ProviderUnavailable, reason))
