@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds the node for production: target/dist/agora.
 #
-# It is the same program as that of `cargo build --release`, optimised across all crates and along the ways that requests take:
+# It is the same program as that of `cargo build --release -p agora-node`, optimised across all crates and along the ways that requests take:
 # an order costs less (cluster-tests/bench/README.md). To know these ways, the compiler is shown them: a first build counts,
 # `agora bench` puts it to work on three nodes of this machine for a minute, a second build uses the counts. That needs an
 # llvm-profdata that reads what rustc writes: `rustup component add llvm-tools`.

@@ -2,7 +2,7 @@
 # Checks the connectors and the fake providers against code that others wrote: the Python libraries of WeChat Pay,
 # Alipay and Stripe, and localstripe, an imitation of Stripe. No real provider is contacted.
 #
-#   cargo build -p agora-node -p agora-fake-providers && actors/connectors/check-sdks.sh
+#   cargo build --workspace --bins && actors/connectors/check-sdks.sh
 #
 # AGORA_NODE names another `agora`, beside which `agora-fake-providers` must be. The script starts everything itself
 # and installs what it needs into a temporary directory. Needs python3 (3.11 or later) and the package registry.

@@ -104,6 +104,7 @@ const ONE_WAY: &[(&str, &str, &[&str])] = &[
         "cluster-tests",
         "agora-cluster-tests",
         &[
+            "agora-features",
             "agora-planted",
             "agora-history",
             "agora-checkers",

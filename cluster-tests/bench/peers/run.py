@@ -677,7 +677,7 @@ def check(args):
     if not shutil.which("setpriv"):
         raise Failed("setpriv is not installed (package util-linux)")
     if not args.peers_only and not os.access(args.agora, os.X_OK):
-        raise Failed(f"{args.agora} is not there: cargo build --release, or leave Agora out with --peers-only")
+        raise Failed(f"{args.agora} is not there: cargo build --release -p agora-node, or leave Agora out with --peers-only")
     if args.baseline and not os.access(args.baseline, os.X_OK):
         raise Failed(f"--baseline {args.baseline}: give the path of an agora program")
     parent = args.dir.resolve()

@@ -6,5 +6,5 @@
 //! product's dependencies with every feature that anything in the workspace enables. It is a
 //! default member, and a dev-dependency of each crate that has tests.
 //!
-//! No program depends on it. So `-p agora-node`, `cargo install` and `deploy/build.sh` build the
+//! The node does not depend on it. So `-p agora-node`, `cargo install` and `deploy/build.sh` build the
 //! node without the features of tests, such as the clock of tokio that a test can stop.

@@ -112,7 +112,7 @@ fn node_program() -> NodeProgram {
     let beside = ["agora", "agora-test-node"].map(|name| profile.join(name));
     match beside.iter().find(|path| path.is_file()) {
         Some(found) => NodeProgram::agora(found),
-        None => panic!("no node to run: cargo build -p agora-node, or set AGORA_NODE"),
+        None => panic!("no node to run: cargo build, or set AGORA_NODE"),
     }
 }
 
