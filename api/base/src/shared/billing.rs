@@ -1,7 +1,7 @@
 //! Billing data in request bodies: a billing address, a company with its VAT id, and a 发票抬头.
 
 use agora_domain::{
-    Command,
+    Command, ErrorText,
     command::NAME_CHARS_MAX,
     country::Country,
     invoices::{BillingDetails, FapiaoHolder, FapiaoKind, FapiaoTitle, chinese_tax_no, vat_id},
@@ -124,7 +124,7 @@ impl BillingBody {
         let given_id = typed(self.vat_id.as_deref());
         let vat_id = given_id.and_then(vat_id);
         if given_id.is_some() && vat_id.is_none() {
-            let message = format_args!("must be a VAT id with its country, such as DE123456789");
+            let message = "must be a VAT id with its country, such as DE123456789";
             check.wrong(format_args!("{at}/vat_id"), "INVALID", message);
         }
         let mut address = self.address.and_then(|given| check.read(format_args!("{at}/address"), given));
@@ -134,7 +134,7 @@ impl BillingBody {
             let lacks_name = address.name.is_empty() && company.is_none();
             for (field, is_missing) in [("name", lacks_name), ("line1", address.line1.is_empty())] {
                 if is_missing {
-                    check.wrong(format_args!("{at}/address/{field}"), "REQUIRED", format_args!("is required"));
+                    check.wrong(format_args!("{at}/address/{field}"), "REQUIRED", "is required");
                 }
             }
         }
@@ -142,8 +142,9 @@ impl BillingBody {
             && let Some(country) = Country::of(&address.country)
             && !country.allows_postal_code(&address.postal_code)
         {
-            let (code, example) = (&address.country, &country.postal_example);
-            let message = format_args!("must be a postal code of {code} such as {example}");
+            let message = ErrorText::new("must be a postal code of {code} such as {example}")
+                .with("code", &address.country)
+                .with("example", &country.postal_example);
             check.wrong(format_args!("{at}/address/postal_code"), "INVALID", message);
         }
         let fapiao = self.fapiao.map(|given| checked_title(&mut check, &format!("{at}/fapiao"), &given));
@@ -154,19 +155,19 @@ impl BillingBody {
 fn checked_title(check: &mut Check, at: &str, given: &FapiaoTitle) -> FapiaoTitle {
     let (is_special, is_company) = (given.kind == FapiaoKind::Special, given.holder == FapiaoHolder::Company);
     if is_special && !is_company {
-        check.wrong(format_args!("{at}/holder"), "INVALID", format_args!("must be COMPANY for a special invoice"));
+        check.wrong(format_args!("{at}/holder"), "INVALID", "must be COMPANY for a special invoice");
     }
     let given_no = typed(given.tax_no.as_deref());
     let tax_no = given_no.and_then(chinese_tax_no);
     if tax_no.is_none() && (is_company || given_no.is_some()) {
-        let message = format_args!("must be a Chinese tax number with the right check character");
+        let message = "must be a Chinese tax number with the right check character";
         check.wrong(format_args!("{at}/tax_no"), "INVALID", message);
     }
     let email = typed(given.email.as_deref())
         .and_then(|text| check.read(format_args!("{at}/email"), GivenEmail(text.to_owned())));
     let mut line = |name: &str, text: Option<&str>, is_required: bool| {
         if is_required && typed(text).is_none() {
-            check.wrong(format_args!("{at}/{name}"), "REQUIRED", format_args!("is required"));
+            check.wrong(format_args!("{at}/{name}"), "REQUIRED", "is required");
         }
         check.label(format_args!("{at}/{name}"), typed(text)?, NAME_CHARS_MAX)
     };

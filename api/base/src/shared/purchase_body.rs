@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use agora_domain::{
-    AccountId, Currency, Uid,
+    AccountId, Currency, ErrorText, Uid,
     agents::Agent,
     command::{CODE_CHARS_MAX, COUPONS_MAX, TEXT_CHARS_MAX},
     document::DocumentId,
@@ -105,10 +105,10 @@ impl Call {
         let (items, values) = check_items(check, format_args!("{at}/items"), &given.items, false).unzip();
         let fields = given.fields.map(|given| given.untyped(check, &format!("{at}/fields")));
         if given.reservation_id.is_some() {
-            check.wrong(format_args!("{at}/reservation_id"), "INVALID", format_args!("is only for placing one order"));
+            check.wrong(format_args!("{at}/reservation_id"), "INVALID", "is only for placing one order");
         }
         if given.agent_id.is_some() {
-            check.wrong(format_args!("{at}/agent_id"), "INVALID", format_args!("is only for orders and quotes"));
+            check.wrong(format_args!("{at}/agent_id"), "INVALID", "is only for orders and quotes");
         }
         Some(Purchase {
             account,
@@ -132,7 +132,9 @@ impl Call {
 
     pub fn queue_passes(&self, check: &mut Check, at: &str, tokens: &[String]) -> Vec<QueuePass> {
         if tokens.len() > QUEUE_PASSES_MAX {
-            let message = format_args!("must have at most {QUEUE_PASSES_MAX} tokens, has {}", tokens.len());
+            let message = ErrorText::new("must have at most {max} tokens, has {count}")
+                .with("max", QUEUE_PASSES_MAX)
+                .with("count", tokens.len());
             check.wrong(format_args!("{at}/queue_tokens"), "TOO_MANY", message);
             return Vec::new();
         }
@@ -142,7 +144,7 @@ impl Call {
                 check.wrong(
                     format_args!("{at}/queue_tokens/{row}"),
                     "INVALID",
-                    format_args!("is not a queue token of this shop: request a new one"),
+                    "is not a queue token of this shop: request a new one",
                 );
             }
             pass
@@ -154,7 +156,9 @@ impl Call {
 /// Checks coupon codes. People paste them, so blanks at their ends are removed.
 pub fn check_coupon_codes(check: &mut Check, at: &str, codes: Vec<String>) -> Vec<String> {
     if codes.len() > COUPONS_MAX {
-        let message = format_args!("must have at most {COUPONS_MAX} codes, has {}", codes.len());
+        let message = ErrorText::new("must have at most {max} codes, has {count}")
+            .with("max", COUPONS_MAX)
+            .with("count", codes.len());
         check.wrong(format_args!("{at}/coupon_codes"), "TOO_MANY", message);
         return Vec::new();
     }
@@ -177,11 +181,7 @@ pub fn read_destination(
         }
         (None, Some(id)) => check.label(format_args!("{at}/address_id"), &id, CODE_CHARS_MAX).map(Destination::Saved),
         (Some(_), Some(_)) => {
-            check.wrong(
-                format_args!("{at}/address_id"),
-                "INVALID",
-                format_args!("must not be sent together with address"),
-            );
+            check.wrong(format_args!("{at}/address_id"), "INVALID", "must not be sent together with address");
             None
         }
     }

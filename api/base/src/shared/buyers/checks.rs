@@ -227,15 +227,15 @@ pub fn check_buyer_email(check: &mut Check, text: &str) -> Option<String> {
     let text = with_ascii_domain(text.trim());
     if !text.is_ascii() {
         check.wrong(
-            format_args!("/email"),
+            "/email",
             "INVALID",
-            format_args!("must have only ASCII characters before the @, and a valid domain: type it again"),
+            "must have only ASCII characters before the @, and a valid domain: type it again",
         );
         return None;
     }
     let email = check.read("/email", GivenEmail(text))?;
     if !is_possible_email(&email) {
-        let message = format_args!("cannot exist: check its dots and its ending, as in ada@example.com");
+        let message = "cannot exist: check its dots and its ending, as in ada@example.com";
         check.wrong(format_args!("/email"), "INVALID", message);
         return None;
     }
@@ -246,9 +246,9 @@ fn check_delivery_gaps(check: &mut Check, gaps: Vec<DeliveryGap>) {
     for gap in gaps {
         let at = gap.pointer();
         if gap == DeliveryGap::Country {
-            check.wrong(format_args!("{at}"), "INVALID", format_args!("must be a country code such as CN"));
+            check.wrong(at, "INVALID", "must be a country code such as CN");
         } else {
-            check.wrong(format_args!("{at}"), "REQUIRED", format_args!("is required for the delivery"));
+            check.wrong(at, "REQUIRED", "is required for the delivery");
         }
     }
 }

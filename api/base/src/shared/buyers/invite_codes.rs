@@ -54,7 +54,7 @@ impl Call {
     pub async fn check_invite_code(&self, code: &str) -> ApiResult<DocumentId<Agent>> {
         let (found, mut check) = (self.inviter(code).await?, Check::default());
         if found.is_none() {
-            let message = format_args!("is not a valid invite code: check it, or continue without it");
+            let message = "is not a valid invite code: check it, or continue without it";
             check.wrong(format_args!("/invite_code"), "NOT_FOUND", message);
         }
         Ok(check.done(found.map(|(id, _)| id))?)

@@ -1,9 +1,9 @@
 //! Remembers the language in which a buyer uses the shop, for the messages that follow.
 
-use agora_domain::{AUDIT_LEVEL, AccountId, buyers::Customer, document::DocumentOperation, shop::ShopLanguage};
+use agora_domain::{AUDIT_LEVEL, AccountId, buyers::Customer, document::DocumentRequest, shop::ShopLanguage};
 use serde_json::json;
 
-use crate::{documents::write_unkeyed, endpoint::Call, request::language::accepted_tags, response::problem::ApiResult};
+use crate::{endpoint::Call, request::language::accepted_tags, response::problem::ApiResult};
 
 /// Stores the first offered language of `Accept-Language`, unless messages would have it anyway. A
 /// failure must not cost an order or a registration, so it is only logged.
@@ -41,8 +41,7 @@ async fn store(call: &Call, account: AccountId) -> ApiResult<()> {
     let Some(wanted) = accepted_language(call)? else { return Ok(()) };
     let stored = call.api.shop.read_local()?.content::<Customer>(account.0)?.and_then(|customer| customer.language);
     if stored.unwrap_or(rules.languages.own) != wanted {
-        let patch = DocumentOperation::Patch(json!({"language": wanted}).to_string());
-        write_unkeyed::<Customer>(call, Some(account.0), None, patch).await?;
+        call.write_once(DocumentRequest::patch::<Customer>(account.0, &json!({"language": wanted}))).await?;
     }
     Ok(())
 }

@@ -6,7 +6,7 @@ use agora_actors::{Consistency, OrderFilter, ReadView, Written};
 use agora_domain::{
     AccountId, Command, Document, Order, OrderId, Uid,
     buyers::{Customer, Registration, Subscriber, SubscriberStatus},
-    document::{DocumentBody, DocumentOperation, DocumentRequest, TERMS_LEVEL},
+    document::{DocumentBody, DocumentRequest, TERMS_LEVEL},
     people::email_key,
     shop::ShopLanguage,
 };
@@ -15,7 +15,6 @@ use serde_json::json;
 use super::cart_access::customer_with;
 use crate::{
     access::{identity::read, mail_links::sends_mail},
-    documents::json_text,
     endpoint::Call,
     kinds::NewsletterSettings,
     response::problem::{ApiResult, Code, Problem},
@@ -87,31 +86,20 @@ impl MailConsent {
     }
 
     pub async fn store(&self, call: &Call, next: &Subscriber) -> ApiResult<()> {
-        let content = json_text(next);
-        let operation = if self.subscriber.is_some() {
-            DocumentOperation::Put(content)
-        } else {
-            DocumentOperation::Create(content)
+        let request = match &self.subscriber {
+            Some((document, _)) => DocumentRequest::put(document.id, next).if_version(document.version),
+            None => DocumentRequest::create(next),
         };
-        self.write(call, operation, next.status == SubscriberStatus::Subscribed).await
+        self.write(call, request, next.status == SubscriberStatus::Subscribed).await
     }
 
     /// Changes the subscriber, and in the same transaction `accepts_marketing` of the accounts.
-    async fn write(&self, call: &Call, operation: DocumentOperation, accepts: bool) -> ApiResult<()> {
-        let stored = self.subscriber.as_ref().map(|(document, _)| document);
-        let mut requests = vec![DocumentRequest {
-            kind: Subscriber::KIND.number,
-            id: stored.map(|document| document.id),
-            if_version: stored.map(|document| document.version),
-            operation,
-        }];
-        let patch = json!({"accepts_marketing": accepts}).to_string();
-        requests.extend(self.accounts.iter().map(|account| DocumentRequest {
-            kind: Customer::KIND.number,
-            id: Some(account.account_id.0),
-            if_version: None,
-            operation: DocumentOperation::Patch(patch.clone()),
-        }));
+    async fn write(&self, call: &Call, request: DocumentRequest, accepts: bool) -> ApiResult<()> {
+        let patch = json!({"accepts_marketing": accepts});
+        let mut requests = vec![request];
+        for account in &self.accounts {
+            requests.push(DocumentRequest::patch::<Customer>(account.account_id.0, &patch));
+        }
 
         match call.write_once(Command::Documents(requests)).await {
             Err(problem) if matches!(problem.code, Code::VersionMismatch | Code::LimitExceeded) => {
@@ -133,9 +121,10 @@ impl MailConsent {
 
     /// Returns whether it has ended an unsubscription. A proof is renewed by a link, if the shop sends those.
     async fn resume(&self, call: &Call, sends_links: bool) -> ApiResult<bool> {
-        let Some((_, stored)) = &self.subscriber else { return Ok(false) };
+        let Some((document, stored)) = &self.subscriber else { return Ok(false) };
         if stored.proof.is_none() {
-            self.write(call, DocumentOperation::Remove, true).await?;
+            let removal = DocumentRequest::remove::<Subscriber>(document.id).if_version(document.version);
+            self.write(call, removal, true).await?;
         } else if self.is_declined() && !sends_links {
             self.store(call, &Subscriber { status: SubscriberStatus::Subscribed, ..stored.clone() }).await?;
         } else {
