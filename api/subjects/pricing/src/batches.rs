@@ -2,18 +2,16 @@
 
 use agora_actors::ReadView;
 use agora_api_base::{
-    documents::{self, DocumentView, path_id, show_written},
-    endpoint::{Call, Endpoint, written_document},
+    documents::{self, DocumentView},
+    endpoint::{Call, Endpoint, JsonBody},
     forms::{Form, RuleReader, routes},
-    request::{body::parse, check::Check, inputs::Ranged},
-    response::{
-        problem::{ApiResult, Success},
-        reply::Reply,
-    },
+    request::{check::Check, inputs::Ranged},
+    response::{problem::ApiResult, typed::Json},
 };
 use agora_domain::{
     Command, Uid,
     coupon_request::{CodeSeed, CouponRequest},
+    document::DocumentId,
     id::PrefixedId,
     people::Permission,
     pricing::{CheckedRule, CouponBatch, PRINTED_COUPONS_MAX, Promotion},
@@ -53,9 +51,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Returns the number of coupons that were claimed or printed."),
         Endpoint::write(Method::POST, "/api/v2/coupons/batches/{coupon_batch_id}/print", "printCoupons", print)
             .needs(Permission::PromotionsWrite)
-            .about("Adds coupons without an owner to a batch that is not public.")
-            .body::<CouponPrint>()
-            .returns::<DocumentView<CouponBatch>>(),
+            .about("Adds coupons without an owner to a batch that is not public."),
     ]
 }
 
@@ -94,14 +90,16 @@ struct CouponPrint {
     count: Ranged<u32, 1, { PRINTED_COUPONS_MAX as i64 }>,
 }
 
-async fn print(mut call: Call) -> ApiResult<Reply> {
-    let batch = path_id::<CouponBatch>(&call)?.uid();
-    let given: CouponPrint = parse(&call.body().await?)?;
+async fn print(
+    call: Call,
+    id: DocumentId<CouponBatch>,
+    JsonBody(given): JsonBody<CouponPrint>,
+) -> ApiResult<Json<DocumentView<CouponBatch>>> {
     let mut check = Check::default();
     let count = check.read("/count", given.count);
     let count = check.done(count)?;
-    let command = |seed| Command::Coupon(CouponRequest::Print { batch, count, seed });
+    let command = |seed| Command::Coupon(CouponRequest::Print { batch: id.uid(), count, seed });
     // A retry has another seed, so the fingerprint has none.
     let written = call.write_under(call.key(&command(CodeSeed::default()))?, command(new_seed(&call))).await?;
-    show_written::<CouponBatch>(&written, written_document(&written)?, Success::Ok)
+    documents::shown(&written)
 }

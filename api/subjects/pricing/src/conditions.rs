@@ -10,18 +10,17 @@ use agora_actors::{
 use agora_api_base::{
     access::auth::Access,
     documents,
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, JsonBody},
     forms::{Form, RuleReader, routes},
     request::{
-        body::parse,
         check::Check,
         headers::Reading,
         inputs::{GivenId, GivenOrder, GivenTime},
     },
     response::{
         money::MoneyView,
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
+        typed::Json,
     },
     shared::conditions::{check_condition, read_expression},
     slots::WorkSlots,
@@ -68,14 +67,11 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Deletes a checkout rule."),
         Endpoint::get("/api/v2/conditions/variables", Access::Shop, "listConditionVariables", list_variables)
             .needs(Permission::SettingsRead)
-            .about("Lists the names that conditions can read, including the shop's own fields.")
-            .returns::<ConditionVariables>(),
+            .about("Lists the names that conditions can read, including the shop's own fields."),
         Endpoint::act(Method::POST, "/api/v2/conditions/try", "tryCondition", try_condition)
             .needs(Permission::OrdersRead)
             .requires(Access::Shop)
-            .about("Tries a condition on up to 1,000 past orders, newest first, or on a cart. It changes nothing.")
-            .body::<ConditionTrialRequest>()
-            .returns::<ConditionTrialResult>(),
+            .about("Tries a condition on up to 1,000 past orders, newest first, or on a cart. It changes nothing."),
     ]
 }
 
@@ -108,7 +104,7 @@ struct ConditionVariableView {
     places: Vec<ConditionPlace>,
 }
 
-async fn list_variables(call: Call) -> ApiResult<Reply> {
+async fn list_variables(call: Call) -> ApiResult<Json<ConditionVariables>> {
     let view = call.view(Reading::One).await?;
     let mut fields = view.own_fields()?;
     fields.0.retain(|_, field| !field.archived);
@@ -120,7 +116,7 @@ async fn list_variables(call: Call) -> ApiResult<Reply> {
         choices: variable.choices,
         places: variable.group.places().to_vec(),
     });
-    Ok(Reply::json(Success::Ok, &ConditionVariables { data: data.collect() }).read(view.index(), view.staleness()))
+    Ok(Json::new(&ConditionVariables { data: data.collect() }).read(&view))
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -181,8 +177,10 @@ pub fn check_sees_people(call: &Call) -> ApiResult<()> {
     Err(Problem::new(Code::Forbidden, detail))
 }
 
-async fn try_condition(mut call: Call) -> ApiResult<Reply> {
-    let given: ConditionTrialRequest = parse(&call.body().await?)?;
+async fn try_condition(
+    call: Call,
+    JsonBody(given): JsonBody<ConditionTrialRequest>,
+) -> ApiResult<Json<ConditionTrialResult>> {
     let slot = TRIALS.take(&call.api).await;
     let view = call.view(Reading::One).await?;
     let rules = call.api.shop.rules()?;
@@ -205,7 +203,7 @@ async fn try_condition(mut call: Call) -> ApiResult<Reply> {
     }
 
     let shop = call.api.shop.clone();
-    let work = spawn_blocking(move || -> ApiResult<Reply> {
+    let work = spawn_blocking(move || {
         let _slot = slot;
         let trial = ConditionTrial { view: &view, rules: &rules, condition: &condition, place };
         let findings = match cart {
@@ -215,8 +213,7 @@ async fn try_condition(mut call: Call) -> ApiResult<Reply> {
             }
             None => trial.on_orders(start..cursor)?,
         };
-        Ok(Reply::json(Success::Ok, &trial_result(&view, &condition.variables, &findings, start..end)?)
-            .read(view.index(), view.staleness()))
+        Ok(Json::new(&trial_result(&view, &condition.variables, &findings, start..end)?).read(&view))
     });
     work.await.map_err(Problem::storage)?
 }

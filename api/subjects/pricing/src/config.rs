@@ -7,14 +7,14 @@ use agora_actors::{Consistency, WriteError};
 use agora_api_base::{
     access::auth::Access,
     documents::json_text,
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, SentBody},
     forms::{
         Form, NewBody, PatchBody, RuleWrite,
         replace::{self, ReplacedView},
         without_faults,
     },
-    request::headers::Reading,
-    response::{problem::ApiResult, reply::Reply},
+    request::headers::{Expected, Reading},
+    response::{problem::ApiResult, typed::Json},
     shared::settings::settings_in,
 };
 use agora_domain::{
@@ -36,30 +36,26 @@ const TRADE: &str = "/api/v2/config/trade";
 const TAX: &str = "/api/v2/config/tax";
 
 pub fn endpoints() -> Vec<Endpoint> {
-    let change_trade = |method, operation| {
-        Endpoint::write(method, TRADE, operation, write_trade)
+    let change_trade = |endpoint: Endpoint| {
+        endpoint
+            .needs(Permission::SettingsWrite)
             .about("Changes the given trade settings, if `If-Match` names their version. `null` restores a default.")
-            .versioned()
-            .returns::<ReplacedView<TradeSettings, GeneralPart>>()
     };
     vec![
         Endpoint::get(TRADE, Access::Shop, "getTradeSettings", read_trade)
             .needs(Permission::SettingsRead)
-            .about("Returns the settings by which orders are calculated.")
-            .returns::<ReplacedView<TradeSettings, GeneralPart>>(),
-        change_trade(Method::PUT, "replaceTradeSettings")
-            .needs(Permission::SettingsWrite)
-            .body::<NewBody<TradeChange>>(),
-        change_trade(Method::PATCH, "changeTradeSettings")
-            .needs(Permission::SettingsWrite)
-            .body::<PatchBody<TradeChange>>(),
+            .about("Returns the settings by which orders are calculated."),
+        change_trade(Endpoint::write(Method::PUT, TRADE, "replaceTradeSettings", write_trade::<NewBody<TradeChange>>)),
+        change_trade(Endpoint::write(
+            Method::PATCH,
+            TRADE,
+            "changeTradeSettings",
+            write_trade::<PatchBody<TradeChange>>,
+        )),
         replace::read::<TaxSettings>(TAX, "getTaxSettings")
             .needs(Permission::SettingsRead)
             .about("Returns the tax classes and their rates."),
         Endpoint::write(Method::PUT, TAX, "replaceTaxSettings", write_tax)
-            .versioned()
-            .body::<NewBody<TaxSettings>>()
-            .returns::<ReplacedView<TaxSettings>>()
             .needs(Permission::SettingsWrite)
             .about("Replaces all tax classes and rates, if `If-Match` names their version."),
     ]
@@ -105,7 +101,11 @@ struct TradeChange {
     trade: TradeSettings,
 }
 
-async fn write_tax(mut call: Call) -> ApiResult<Reply> {
+async fn write_tax(
+    call: Call,
+    expected: Expected,
+    sent: SentBody<NewBody<TaxSettings>>,
+) -> ApiResult<Json<ReplacedView<TaxSettings>>> {
     let command = |write: &RuleWrite| -> ApiResult<Command> {
         let mut tax = write.content(&TAX_FORM)?;
         if write.given.get("policy").is_none() {
@@ -119,16 +119,16 @@ async fn write_tax(mut call: Call) -> ApiResult<Reply> {
                 Ok(Some(()))
             })?;
         }
-        write.request::<TaxSettings>(DocumentOperation::Put(json_text(&tax))).map(Command::Document)
+        write.replace_with(&tax)
     };
-    let written = replace::receive(&mut call, TaxSettings::KIND.only_id()).await?.submit(&call, command).await?;
-    replace::show_written::<TaxSettings>(&written, ())
+    let write = replace::begin(&call, TaxSettings::KIND.only_id(), expected, &sent).await?;
+    replace::written(&write.submit(&call, command).await?, ())
 }
 
-async fn read_trade(call: Call) -> ApiResult<Reply> {
+async fn read_trade(call: Call) -> ApiResult<Json<ReplacedView<TradeSettings, GeneralPart>>> {
     let rows = call.view(Reading::One).await?;
     let general = GeneralPart::of(settings_in(&rows, &call.api.shop)?);
-    replace::show_stored::<TradeSettings>(&rows, TradeSettings::KIND.only_id(), general)
+    replace::stored(&rows, TradeSettings::KIND.only_id(), general)
 }
 
 fn given_settings(write: &RuleWrite) -> ApiResult<TradeChange> {
@@ -142,17 +142,16 @@ fn given_settings(write: &RuleWrite) -> ApiResult<TradeChange> {
     })
 }
 
-async fn write_trade(mut call: Call) -> ApiResult<Reply> {
-    let write = replace::receive(&mut call, TradeSettings::KIND.only_id()).await?;
+async fn write_trade<B>(
+    call: Call,
+    expected: Expected,
+    sent: SentBody<B>,
+) -> ApiResult<Json<ReplacedView<TradeSettings, GeneralPart>>> {
+    let write = replace::begin(&call, TradeSettings::KIND.only_id(), expected, &sent).await?;
     let TradeChange { general, trade } = given_settings(&write)?;
     let request = RuleRequest::ChangeTrade {
         trade: write.request::<TradeSettings>(DocumentOperation::Put(json_text(&trade)))?,
-        general: DocumentRequest {
-            kind: GeneralSettings::KIND.number,
-            id: Some(GeneralSettings::KIND.only_id()),
-            if_version: None,
-            operation: DocumentOperation::Patch(general.to_string()),
-        },
+        general: DocumentRequest::patch::<GeneralSettings>(GeneralSettings::KIND.only_id(), &general),
     };
     let written = write.submit(&call, |_| Ok(Command::Rule(request))).await?;
     // A retry gets the values of the first response, also those that the request has not named.
@@ -160,5 +159,5 @@ async fn write_trade(mut call: Call) -> ApiResult<Reply> {
     let rows = rows.map_err(|_| WriteError::Unknown)?;
     let general = rows.content_as_of::<GeneralSettings>(GeneralSettings::KIND.only_id(), written.index);
     let general = general?.unwrap_or_default().or(&call.api.shop.default_settings());
-    replace::show_written::<TradeSettings>(&written, GeneralPart::of(general))
+    replace::written(&written, GeneralPart::of(general))
 }

@@ -5,17 +5,17 @@ use agora_actors::ReadView;
 use agora_api_base::{
     access::auth::Access,
     documents::json_text,
-    endpoint::{Call, Endpoint, written_document},
+    endpoint::{Call, Endpoint, SentBody, written_document},
     forms::{Form, RuleReader, RuleWrite, replace, without_faults},
     request::{body::parse, headers::Reading},
     response::{
-        problem::{ApiResult, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Problem},
+        typed::Json,
     },
     shared::settings::settings_in,
 };
 use agora_domain::{
-    Command, Currency,
+    Command, Currency, ErrorText,
     document::{DocumentBody, TERMS_LEVEL},
     media::{MediaFile, PictureHash},
     people::Permission,
@@ -45,14 +45,11 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get(PATH, Access::Shop, "getAppliedCountry", read)
             .needs(Permission::SettingsRead)
-            .about("Returns the sources and omissions of the applied country file, and whether there is a newer one.")
-            .returns::<AppliedCountryView>(),
+            .about("Returns the sources and omissions of the applied country file, and whether there is a newer one."),
         Endpoint::write(Method::POST, PATH, "applyCountry", apply)
             .needs(Permission::SettingsWrite)
             .about("Copies tax rules and duties toward consumers from the country's file. Edited values stay.")
-            .reads(&["dry_run"])
-            .body::<CountryChoice>()
-            .returns::<AppliedCountryView>(),
+            .reads(&["dry_run"]),
         replace::read::<ConsumerRules>(CONSUMER_PATH, "getConsumerRules")
             .needs(Permission::SettingsRead)
             .about("Returns the duties toward consumers that are turned on."),
@@ -180,19 +177,19 @@ pub fn has_unapplied_file(rows: &ReadView, currency: Currency) -> ApiResult<bool
     Ok(is_new && rows.state().feature_level >= TERMS_LEVEL)
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
+async fn read(call: Call) -> ApiResult<Json<AppliedCountryView>> {
     let rows = call.view(Reading::One).await?;
     let currency = settings_in(&rows, &call.api.shop)?.currency.unwrap_or(Currency::CNY);
     let applied = rows.country_settings()?.applied;
     let has_update = has_unapplied_file(&rows, currency)?;
 
     let body = AppliedCountryView { has_update: Some(has_update), ..AppliedCountryView::of(applied) };
-    Ok(Reply::json(Success::Ok, &body).read(rows.index(), rows.staleness()))
+    Ok(Json::new(&body).read(&rows))
 }
 
-async fn apply(mut call: Call) -> ApiResult<Reply> {
+async fn apply(call: Call, sent: ApiResult<SentBody<CountryChoice>>) -> ApiResult<Json<AppliedCountryView>> {
     let is_dry_run = call.query()?.read("dry_run", "true or false", |text| text.parse().ok())? == Some(true);
-    let write = RuleWrite::receive(&mut call, None).await?;
+    let write = RuleWrite::new(&call, &sent?).await?;
     let now_ms = call.api.shop.wall_ms();
 
     if is_dry_run {
@@ -201,7 +198,7 @@ async fn apply(mut call: Call) -> ApiResult<Reply> {
             CountryDifferenceView { setting, current, proposed, is_kept }
         });
         let body = AppliedCountryView { differences: Some(shown.collect()), ..AppliedCountryView::of(request.file) };
-        return Ok(Reply::json(Success::Ok, &body));
+        return Ok(Json::new(&body));
     }
 
     let command = |write: &RuleWrite| -> ApiResult<Command> {
@@ -210,7 +207,7 @@ async fn apply(mut call: Call) -> ApiResult<Reply> {
     };
     let written = write.submit(&call, command).await?;
     let body = AppliedCountryView::of(written_document(&written)?.read()?);
-    Ok(Reply::json(Success::Ok, &body).written(written.index, written.replayed))
+    Ok(Json::new(&body).written(&written))
 }
 
 /// Checks a request, and returns what it would change. The leader merges again, under the lock of the rules.
@@ -252,7 +249,7 @@ fn preview(write: &RuleWrite, now_ms: i64) -> ApiResult<(CountryRequest, Vec<Cou
 
 fn reject_file(reader: &mut RuleReader<'_>, fault: &str) {
     let reason: String = fault.chars().take(FAULT_CHARS_MAX).collect();
-    reader.wrong("/file", "INVALID", format_args!("needs a valid country file: {reason}"));
+    reader.wrong("/file", "INVALID", ErrorText::new("needs a valid country file: {reason}").with("reason", reason));
 }
 
 /// Returns the request of a setup, with the country's file if it applies.

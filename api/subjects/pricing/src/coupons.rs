@@ -1,12 +1,11 @@
 //! `/coupons`: claiming, listing and revoking individual coupons.
 
-use agora_actors::{Consistency, ReadView, Written};
+use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
     access::{auth::Access, permissions::OpenTo},
     documents::{self, DocumentView},
-    endpoint::{Call, Endpoint, written_document},
+    endpoint::{Call, Endpoint, JsonBody, OptionalBody},
     request::{
-        body::{parse, parse_or_empty},
         check::Check,
         headers::Reading,
         inputs::{FreeText, GivenId, Label},
@@ -14,13 +13,13 @@ use agora_api_base::{
     },
     response::{
         page::PageView,
-        problem::{ApiResult, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Problem},
         schema::{about, id},
+        typed::{Created, Json},
     },
 };
 use agora_domain::{
-    AccountId, Command, Document, Uid,
+    AccountId, Command, Document, ErrorText, Uid,
     command::CODE_CHARS_MAX,
     coupon_request::CouponRequest,
     document::{DocumentBody, ListKey},
@@ -44,36 +43,25 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::PromotionsWrite)
             .open_to(OpenTo::Customers)
             .for_one_account()
-            .about("Issues a coupon of a batch to a customer. Customers themselves can claim only public ones.")
-            .body::<CouponClaimBody>()
-            .creates::<DocumentView<Coupon>>(),
-        Endpoint::get(PATH, Access::Shop, "listCoupons", |call: Call| async move {
-            list_coupons(&call, call.caller.account).await
-        })
-        .needs(Permission::PromotionsRead)
-        .for_one_account()
-        .about("Lists coupons, oldest first. With `status_in`, a page may be short although more follow.")
-        .reads(&["limit", "cursor", "customer_id", "batch", "status_in"])
-        .describes(parameter)
-        .returns::<PageView<DocumentView<Coupon>>>(),
-        Endpoint::get("/api/v2/me/coupons", Access::Customer, "listMyCoupons", async |call: Call| {
-            list_coupons(&call, call.caller.account).await
-        })
-        .about("Lists the customer's coupons.")
-        .reads(&["status_in", "limit", "cursor"])
-        .describes(parameter)
-        .returns::<PageView<DocumentView<Coupon>>>(),
+            .about("Issues a coupon of a batch to a customer. Customers themselves can claim only public ones."),
+        Endpoint::get(PATH, Access::Shop, "listCoupons", list)
+            .needs(Permission::PromotionsRead)
+            .for_one_account()
+            .about("Lists coupons, oldest first. With `status_in`, a page may be short although more follow.")
+            .reads(&["limit", "cursor", "customer_id", "batch", "status_in"])
+            .describes(parameter),
+        Endpoint::get("/api/v2/me/coupons", Access::Customer, "listMyCoupons", list)
+            .about("Lists the customer's coupons.")
+            .reads(&["status_in", "limit", "cursor"])
+            .describes(parameter),
         Endpoint::get("/api/v2/coupons/{code}", Access::Shop, "getCoupon", read)
             .needs(Permission::PromotionsRead)
             .about("Returns a coupon.")
-            .describes(parameter)
-            .returns::<DocumentView<Coupon>>(),
+            .describes(parameter),
         Endpoint::write(Method::POST, "/api/v2/coupons/{code}/revoke", "revokeCoupon", revoke)
             .needs(Permission::PromotionsWrite)
             .about("Revokes a coupon that is available.")
-            .describes(parameter)
-            .optional_body::<CouponRevocationBody>()
-            .returns::<DocumentView<Coupon>>(),
+            .describes(parameter),
     ]
 }
 
@@ -111,7 +99,7 @@ struct CouponRevocationBody {
 pub fn customer_of(call: &Call, given: Option<GivenId<AccountId>>) -> ApiResult<AccountId> {
     let mut check = Check::default();
     if given.is_none() && call.caller.account.is_none() {
-        check.wrong("/customer_id", "REQUIRED", "missing field `customer_id`");
+        check.wrong("/customer_id", "REQUIRED", ErrorText::new("missing field `{name}`").with("name", "customer_id"));
     }
     let customer = given.map_or(call.caller.account, |id| check.read("/customer_id", id));
     let customer = check.done(customer)?;
@@ -121,15 +109,11 @@ pub fn customer_of(call: &Call, given: Option<GivenId<AccountId>>) -> ApiResult<
 }
 
 /// Shows a coupon with its current status. The reason of a revocation is for staff only.
-fn show(call: &Call, rows: &ReadView, document: &Document) -> ApiResult<Value> {
+fn show(call: &Call, rows: &ReadView, document: &Document) -> ApiResult<DocumentView<Coupon>> {
     let mut coupon = call.api.shop.rules()?.extended(rows.revoked_if_unearned(document.read()?)?);
     coupon.status = coupon.status_at(call.api.shop.wall_ms());
     coupon.revoke_reason.take_if(|_| call.caller.account.is_some());
-    Ok(json!(DocumentView::with(coupon, document, document.index)))
-}
-
-fn show_written(written: &Written, success: Success) -> ApiResult<Reply> {
-    documents::show_written::<Coupon>(written, written_document(written)?, success)
+    Ok(DocumentView::with(coupon, document, document.index))
 }
 
 /// Returns the coupon whose code is in the path.
@@ -139,8 +123,7 @@ fn find(call: &Call, rows: &ReadView) -> ApiResult<Document> {
     found.ok_or_else(|| Problem::not_found(Coupon::KIND.name, code))
 }
 
-async fn claim(mut call: Call) -> ApiResult<Reply> {
-    let mut given: CouponClaimBody = parse(&call.body().await?)?;
+async fn claim(call: Call, JsonBody(mut given): JsonBody<CouponClaimBody>) -> ApiResult<Created<DocumentView<Coupon>>> {
     given.code.0 = Coupon::normal_code(&given.code.0);
     let mut check = Check::default();
     let code = check.read("/code", given.code);
@@ -148,18 +131,15 @@ async fn claim(mut call: Call) -> ApiResult<Reply> {
     let customer = customer_of(&call, given.customer_id)?;
     call.check_guesses(std::slice::from_ref(&batch_code)).await?;
     let request = CouponRequest::Claim { batch_code, customer, is_by_staff: call.caller.account.is_none() };
-    show_written(&call.write(Command::Coupon(request)).await?, Success::Created)
+    documents::shown(&call.write(Command::Coupon(request)).await?)
 }
 
-/// Responds with a page of coupons. `owner` is the default of the parameter `customer_id`.
-///
-/// # Errors
-/// 400 for an invalid parameter.
-async fn list_coupons(call: &Call, owner: Option<AccountId>) -> ApiResult<Reply> {
-    let (query, statuses) = (call.query()?, wanted_statuses(call, STATUSES)?);
+/// The client's own account is the default of the parameter `customer_id`.
+async fn list(call: Call) -> ApiResult<Json<PageView<DocumentView<Coupon>>>> {
+    let (query, statuses) = (call.query()?, wanted_statuses(&call, STATUSES)?);
     let named = query.read_given("customer_id", "the id of an account", |text| AccountId::parse_prefixed(text).ok())?;
     // Somebody else's account and an unknown batch select empty lists.
-    let customer = named.or(owner).map(|id| if call.caller.may_use(id) { id } else { AccountId::NOBODY });
+    let customer = named.or(call.caller.account).map(|id| if call.caller.may_use(id) { id } else { AccountId::NOBODY });
     let batch = match query.given("batch") {
         Some(code) => {
             let batch = call.view(Reading::Many).await?.document_by_code::<CouponBatch>(&Coupon::normal_code(code));
@@ -173,23 +153,25 @@ async fn list_coupons(call: &Call, owner: Option<AccountId>) -> ApiResult<Reply>
         (None, Some(batch)) => Coupon::of_batch(batch),
         (None, None) => ListKey::ALL,
     };
-    documents::page::<Coupon, _>(call, key, |rows, document| {
-        Ok(Some(show(call, rows, document)?).filter(|coupon| has_status(coupon, &statuses)))
-    })
-    .await
+    let page = documents::page_of::<Coupon, _>(&call, key, |rows, document| {
+        Ok(Some(json!(show(&call, rows, document)?)).filter(|coupon| has_status(coupon, &statuses)))
+    });
+    Ok(Json::unchecked(page.await?.into()))
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
+async fn read(call: Call) -> ApiResult<Json<DocumentView<Coupon>>> {
     let rows = call.view(Reading::One).await?;
     let body = show(&call, &rows, &find(&call, &rows)?)?;
-    Ok(Reply::json(Success::Ok, &body).read(rows.index(), rows.staleness()))
+    Ok(Json::sorted(&body).read(&rows))
 }
 
-async fn revoke(mut call: Call) -> ApiResult<Reply> {
-    let given: CouponRevocationBody = parse_or_empty(&call.body().await?)?;
+async fn revoke(
+    call: Call,
+    OptionalBody(given): OptionalBody<CouponRevocationBody>,
+) -> ApiResult<Json<DocumentView<Coupon>>> {
     let mut check = Check::default();
     let reason = check.read("/reason", given.reason.unwrap_or_default());
     let reason = check.done(reason)?;
     let coupon = find(&call, &call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?)?.id;
-    show_written(&call.write(Command::Coupon(CouponRequest::Revoke { coupon, reason })).await?, Success::Ok)
+    documents::shown(&call.write(Command::Coupon(CouponRequest::Revoke { coupon, reason })).await?)
 }

@@ -3,15 +3,11 @@
 use agora_actors::ReadView;
 use agora_api_base::{
     access::permissions::OpenTo,
-    documents::{self, path_id},
-    endpoint::{Call, Endpoint, written_document},
+    documents,
+    endpoint::{Call, Endpoint, OptionalBody, written_document},
     forms::{Form, routes, without_faults},
-    request::{body::parse_or_empty, inputs::GivenId},
-    response::{
-        problem::{ApiResult, Success},
-        reply::Reply,
-        text::Text,
-    },
+    request::inputs::GivenId,
+    response::{problem::ApiResult, text::Text, typed::Json},
     shared::queue_tokens::seal_queue_token,
 };
 use agora_domain::{
@@ -55,9 +51,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::OrdersWrite)
             .open_to(OpenTo::Customers)
             .for_one_account()
-            .about("Returns the token for a customer's place in the queue. Asking again returns the same place.")
-            .optional_body::<NewQueueToken>()
-            .returns::<QueueToken>(),
+            .about("Returns the token for a customer's place in the queue. Asking again returns the same place."),
     ]
 }
 
@@ -96,9 +90,11 @@ struct QueueToken {
     wait_ms: u64,
 }
 
-async fn join_queue(mut call: Call) -> ApiResult<Reply> {
-    let id = path_id::<FlashSale>(&call)?;
-    let given: NewQueueToken = parse_or_empty(&call.body().await?)?;
+async fn join_queue(
+    call: Call,
+    id: DocumentId<FlashSale>,
+    OptionalBody(given): OptionalBody<NewQueueToken>,
+) -> ApiResult<Json<QueueToken>> {
     let flash_sale = id.uid();
     let customer = customer_of(&call, given.customer_id)?;
     let written = call.write(Command::Rule(RuleRequest::JoinQueue { flash_sale, customer })).await?;
@@ -113,5 +109,5 @@ async fn join_queue(mut call: Call) -> ApiResult<Reply> {
         // The client's own clock may be wrong.
         wait_ms: (from_ms - call.api.shop.wall_ms()).max(0).unsigned_abs(),
     };
-    Ok(Reply::json(Success::Ok, &body).written(written.index, written.replayed))
+    Ok(Json::new(&body).written(&written))
 }

@@ -3,18 +3,14 @@
 use agora_actors::ReadView;
 use agora_api_base::{
     access::auth::Access,
-    documents::{self, DocumentView, path_id},
+    documents::{self, DocumentView},
     endpoint::{Call, Endpoint},
     request::{headers::Reading, parameters},
-    response::{
-        page::PageView,
-        problem::{ApiResult, Success},
-        reply::Reply,
-    },
+    response::{page::PageView, problem::ApiResult, typed::Json},
 };
 use agora_domain::{
     Document, Uid,
-    document::{DocumentBody, ListKey},
+    document::{DocumentBody, DocumentId, ListKey},
 };
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -61,11 +57,11 @@ pub fn list<T: DocumentBody, U: Serialize + 'static>(
             let item = json!(ListedRule { rule, counters: ListedUsage { usage } });
             Ok(has_status(&item, &statuses).then_some(item))
         };
-        documents::page::<T, _>(&call, ListKey::ALL, show).await
+        let page = documents::page_of::<T, _>(&call, ListKey::ALL, show).await?;
+        Ok(Json::<PageView<DocumentView<T>>>::unchecked(page.into()))
     })
     .reads(&["limit", "cursor", "status_in"])
     .describes(|name| (name == "status_in").then(|| parameters::statuses(STATUSES)))
-    .returns::<PageView<DocumentView<T>>>()
 }
 
 /// Returns the parameter `status_in`.
@@ -87,12 +83,10 @@ pub fn usage<T: DocumentBody, U: Serialize + JsonSchema + 'static>(
     operation: &'static str,
     usage: ReadUsage<T, U>,
 ) -> Endpoint {
-    Endpoint::get(path, Access::Shop, operation, move |call: Call| async move {
-        let id = path_id::<T>(&call)?;
+    Endpoint::get(path, Access::Shop, operation, move |call: Call, id: DocumentId<T>| async move {
         let rows = call.view(Reading::One).await?;
         let document = documents::find(&rows, id)?;
         let body = usage(&rows, document.id, &document.read()?)?;
-        Ok(Reply::json(Success::Ok, &body).read(rows.index(), rows.staleness()))
+        Ok(Json::new(&body).read(&rows))
     })
-    .returns::<U>()
 }

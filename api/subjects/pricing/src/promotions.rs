@@ -11,8 +11,8 @@ use agora_api_base::{
     request::{check::Check, headers::Reading},
     response::{
         money::MoneyView,
-        problem::{ApiResult, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Problem},
+        typed::Json,
     },
     shared::conditions::check_condition,
 };
@@ -44,8 +44,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Lists promotions with their usage, oldest first."),
         Endpoint::get("/api/v2/promotions/conflicts", Access::Shop, "listPromotionConflicts", list_conflicts)
             .needs(Permission::PromotionsRead)
-            .about("Lists the pairs of active promotions whose order only their codes determine.")
-            .returns::<PromotionConflicts>(),
+            .about("Lists the pairs of active promotions whose order only their codes determine."),
         documents::read::<Promotion>(ONE, "getPromotion")
             .needs(Permission::PromotionsRead)
             .about("Returns a promotion.")
@@ -156,7 +155,7 @@ impl CatalogueTree for StoredTree<'_> {
     }
 }
 
-async fn list_conflicts(call: Call) -> ApiResult<Reply> {
+async fn list_conflicts(call: Call) -> ApiResult<Json<PromotionConflicts>> {
     let rows = call.view(Reading::One).await?;
     let rules = call.api.shop.rules()?;
     let now_ms = call.api.shop.wall_ms();
@@ -165,7 +164,7 @@ async fn list_conflicts(call: Call) -> ApiResult<Reply> {
         let tree = StoredTree { rows: &rows, error: OnceCell::new() };
         let body = PromotionConflicts { data: conflicts(&rules.pricing, &tree, now_ms) };
         tree.error.into_inner().map_or(Ok(()), Err)?;
-        Ok(Reply::json(Success::Ok, &body).read(rows.index(), rows.staleness()))
+        Ok(Json::new(&body).read(&rows))
     });
     compare.await.map_err(Problem::storage)?
 }

@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use agora_actors::{Quote, QuoteOptions, ReadView};
 use agora_api_base::{
     access::{auth::Access, permissions::OpenTo},
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, SentBody},
     request::{body, check::Check, headers::Reading},
     response::{
         money::MoneyView,
-        problem::{ApiResult, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Problem},
+        typed::Json,
     },
     shared::{
         bill_views::QuoteView,
@@ -39,23 +39,19 @@ pub fn endpoints() -> Vec<Endpoint> {
             .for_one_account()
             .requires(Access::Shop)
             .about("Returns what an order would cost, and why each promotion or coupon applies or does not.")
-            .body::<PurchaseBody<'static>>()
-            .body_also::<BillingField>()
-            .returns::<QuoteView<'static>>(),
+            .body_also::<BillingField>(),
         Endpoint::act(Method::POST, "/api/v2/shipping/quote", "getShippingQuote", quote_shipping)
             .needs(Permission::OrdersRead)
             .open_to(OpenTo::Customers)
             .for_one_account()
             .requires(Access::Shop)
             .about("Returns the shipping methods that deliver an order, with their fees, the cheapest first.")
-            .body::<PurchaseBody<'static>>()
-            .body_also::<BillingField>()
-            .returns::<ShippingOptions>(),
+            .body_also::<BillingField>(),
     ]
 }
 
-async fn quote(mut call: Call) -> ApiResult<Reply> {
-    let purchase = requested_purchase(&mut call).await?;
+async fn quote(call: Call, sent: SentBody<PurchaseBody<'static>>) -> ApiResult<Json<QuoteView<'static>>> {
+    let purchase = requested_purchase(&call, &sent).await?;
     let view = call.view(Reading::One).await?;
     let options =
         QuoteOptions { now_ms: call.api.shop.wall_ms(), simulation: None, for_visitor: call.caller.is_buyer() };
@@ -64,26 +60,31 @@ async fn quote(mut call: Call) -> ApiResult<Reply> {
 
 /// # Errors
 /// The rejection of an order that cannot be priced.
-pub fn quote_reply(call: &Call, view: &ReadView, purchase: &Purchase, options: &QuoteOptions) -> ApiResult<Reply> {
+pub fn quote_reply(
+    call: &Call,
+    view: &ReadView,
+    purchase: &Purchase,
+    options: &QuoteOptions,
+) -> ApiResult<Json<QuoteView<'static>>> {
     let quote = call.api.shop.quote(view, purchase, options)?;
     let mut quote = quote.map_err(|rejection| Box::new(Problem::from(&rejection)))?;
     call.translate_quote(view, &mut quote)?;
-    Ok(Reply::json(Success::Ok, &QuoteView::of(&quote, view.index())).read(view.index(), view.staleness()))
+    Ok(Json::new(&QuoteView::of(&quote, view.index())).read(view))
 }
 
-async fn quote_shipping(mut call: Call) -> ApiResult<Reply> {
-    let purchase = requested_purchase(&mut call).await?;
+async fn quote_shipping(call: Call, sent: SentBody<PurchaseBody<'static>>) -> ApiResult<Json<ShippingOptions>> {
+    let purchase = requested_purchase(&call, &sent).await?;
     let view = call.view(Reading::One).await?;
     let reply = call.price_basket(purchase.items.len(), move |call| {
         let options = shipping_options(call, &view, &purchase, None)?;
         let options = options.map_err(|rejection| Box::new(Problem::from(&rejection)))?;
-        Ok(Reply::json(Success::Ok, &ShippingOptions { data: options }).read(view.index(), view.staleness()))
+        Ok(Json::new(&ShippingOptions { data: options }).read(&view))
     });
     reply.await
 }
 
-async fn requested_purchase(call: &mut Call) -> ApiResult<Purchase> {
-    let (bytes, billing) = take_quoted_billing(call.body().await?)?;
+async fn requested_purchase(call: &Call, sent: &SentBody<PurchaseBody<'static>>) -> ApiResult<Purchase> {
+    let (bytes, billing) = take_quoted_billing(sent.bytes().clone())?;
     let mut check = Check::default();
     let mut given = body::parse::<PurchaseBody>(&bytes)?;
     let seller = call.seller(&mut check, "", given.agent_id.take())?;

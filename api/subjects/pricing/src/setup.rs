@@ -2,18 +2,14 @@
 
 use agora_api_base::{
     access::auth::Access,
-    endpoint::{Call, Endpoint, written_document},
+    endpoint::{Call, Endpoint, SentBody, written_document},
     forms::{Form, FormBody, NewBody, RuleReader, RuleWrite},
     request::{check::check_public_url, headers::Reading},
-    response::{
-        problem::{ApiResult, Success},
-        reply::Reply,
-        text::Text,
-    },
+    response::{problem::ApiResult, text::Text, typed::Json},
     shared::settings::{check_may_set_public_url, settings_in},
 };
 use agora_domain::{
-    Command, Currency,
+    Command, Currency, ErrorText,
     command::{NAME_CHARS_MAX, TEXT_CHARS_MAX},
     document::{AUDIT_LEVEL, DocumentBody},
     form,
@@ -46,19 +42,14 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get(PATH, Access::Shop, "getSetup", read)
             .needs(Permission::SettingsRead)
             .about("Returns whether the shop is set up, and which protections are on.")
-            .packed()
-            .returns::<SetupView>(),
+            .packed(),
         Endpoint::write(Method::POST, PATH, "setUpShop", set_up)
             .needs(Permission::SettingsWrite)
             .about("Sets place, language, tax, a shipping fee and a payment method, and turns on all protections.")
-            .body::<NewBody<ShopSetup>>()
-            .body_also::<SetupCountryFields>()
-            .returns::<SetupView>(),
+            .body_also::<SetupCountryFields>(),
         Endpoint::write(Method::POST, "/api/v2/setup/defaults", "reviewDefaults", review_defaults)
             .needs(Permission::SettingsWrite)
-            .about("Turns on some protections, and stops offering the others. Changes no other setting.")
-            .body::<FormBody<DefaultsChoice>>()
-            .returns::<ReviewedDefaults>(),
+            .about("Turns on some protections, and stops offering the others. Changes no other setting."),
     ]
 }
 
@@ -113,7 +104,7 @@ struct SetupView {
 }
 
 /// `off` contains the names of the protections of the feature `level` that are off.
-fn show(general: GeneralSettings, country: &str, level: u32, off: &[String]) -> Reply {
+fn show(general: GeneralSettings, country: &str, level: u32, off: &[String]) -> Json<SetupView> {
     let reviewed = protection_names(general.reviewed_level());
     let protections = protection_names(level).into_iter().map(|name| {
         let is_on = off.iter().all(|off| off != name);
@@ -129,10 +120,10 @@ fn show(general: GeneralSettings, country: &str, level: u32, off: &[String]) -> 
         set_up_at: general.set_up_at,
         protections: protections.collect(),
     };
-    Reply::json(Success::Ok, &body)
+    Json::new(&body)
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
+async fn read(call: Call) -> ApiResult<Json<SetupView>> {
     let rows = call.view(Reading::One).await?;
     let trade = rows.content::<TradeSettings>(TradeSettings::KIND.only_id())?;
     let level = rows.state().feature_level.max(AUDIT_LEVEL);
@@ -142,7 +133,7 @@ async fn read(call: Call) -> ApiResult<Reply> {
         off.extend(settings.turned_on(&content, level).into_iter().map(|(name, _)| name));
     }
     let reply = show(settings_in(&rows, &call.api.shop)?, &trade.unwrap_or_default().country, level, &off);
-    Ok(reply.read(rows.index(), rows.staleness()))
+    Ok(reply.read(&rows))
 }
 
 fn given_setup(write: &RuleWrite) -> ApiResult<ShopSetup> {
@@ -201,13 +192,14 @@ fn given_payment(reader: &mut RuleReader<'_>, content: &Value) -> ApiResult<Opti
     );
     let details = payment.bank_details.as_ref().unwrap_or(&stored.bank_details);
     if payment.method == PaymentMethod::BankTransfer && details.trim().is_empty() {
-        reader.wrong("/payment/bank_details", "REQUIRED", "missing field `bank_details`");
+        let message = ErrorText::new("missing field `{name}`").with("name", "bank_details");
+        reader.wrong("/payment/bank_details", "REQUIRED", message);
     }
     Ok(Some(payment))
 }
 
-async fn set_up(mut call: Call) -> ApiResult<Reply> {
-    let write = RuleWrite::receive(&mut call, None).await?;
+async fn set_up(call: Call, sent: SentBody<NewBody<ShopSetup>>) -> ApiResult<Json<SetupView>> {
+    let write = RuleWrite::new(&call, &sent).await?;
     // A retry gets its stored answer even if its body is no longer valid.
     let setup = given_setup(&write);
     if setup.as_ref().is_ok_and(|setup| setup.public_url.is_some()) {
@@ -219,15 +211,15 @@ async fn set_up(mut call: Call) -> ApiResult<Reply> {
     let general: GeneralSettings = written_document(&written)?.read()?;
     let level = general.reviewed_level();
     let reply = show(general.or(&call.api.shop.default_settings()), &country, level, &[]);
-    Ok(reply.written(written.index, written.replayed))
+    Ok(reply.written(&written))
 }
 
-async fn review_defaults(mut call: Call) -> ApiResult<Reply> {
-    let write = RuleWrite::receive(&mut call, None).await?;
+async fn review_defaults(call: Call, sent: SentBody<FormBody<DefaultsChoice>>) -> ApiResult<Json<ReviewedDefaults>> {
+    let write = RuleWrite::new(&call, &sent).await?;
     let taken = write.content(&CHOICE_FORM)?.take;
 
     let written = write.submit(&call, |_| Ok(Command::Rule(RuleRequest::ReviewDefaults(taken)))).await?;
     let general: GeneralSettings = written_document(&written)?.read()?;
     let body = ReviewedDefaults { defaults_level: general.reviewed_level() };
-    Ok(Reply::json(Success::Ok, &body).written(written.index, written.replayed))
+    Ok(Json::new(&body).written(&written))
 }

@@ -5,8 +5,8 @@ use agora_api_base::{
     endpoint::{Call, Endpoint},
     request::parameters::like,
     response::{
-        problem::{ApiResult, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Problem},
+        typed::Json,
     },
 };
 use agora_domain::{
@@ -34,8 +34,7 @@ pub fn endpoints() -> Vec<Endpoint> {
                 "country" => Some(like("DE", "ISO 3166-1. Default: the shop's country.")),
                 "region" => Some(like("US-NY", "The merchant's state, where `tax_regions` lists some.")),
                 _ => None,
-            })
-            .returns::<SetupProposal>(),
+            }),
     ]
 }
 
@@ -113,7 +112,7 @@ struct ProposedRegion {
     has_local_taxes: bool,
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
+async fn read(call: Call) -> ApiResult<Json<SetupProposal>> {
     let query = call.query()?;
     let known = |code: &str| is_known_country(code).then(|| code.to_owned());
     let country = match query.read_given("country", "a code of ISO 3166-1, such as CN or DE", known)? {
@@ -122,7 +121,7 @@ async fn read(call: Call) -> ApiResult<Reply> {
     };
     let inside = |code: &str| (country_of_region(code) == Some(country.as_str())).then(|| code.to_owned());
     let region = query.read_given("region", "the ISO 3166-2 code of a region in the country, such as US-NY", inside)?;
-    Ok(Reply::json(Success::Ok, &proposal(&call, &country, region.as_deref())?))
+    Ok(Json::new(&proposal(&call, &country, region.as_deref())?))
 }
 
 fn proposal(call: &Call, country: &str, region: Option<&str>) -> ApiResult<SetupProposal> {

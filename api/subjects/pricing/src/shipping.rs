@@ -3,16 +3,13 @@
 use agora_actors::conditions::ConditionPlace;
 use agora_api_base::{
     documents::{self, DocumentView},
-    endpoint::{Call, Endpoint, written_document},
+    endpoint::{Call, Endpoint, SentBody},
     forms::{Form, NewBody, RuleReader, RuleWrite, routes, without_faults},
-    response::{
-        problem::{ApiResult, Success},
-        reply::Reply,
-    },
+    response::{problem::ApiResult, typed::Created},
     shared::conditions::check_condition,
 };
 use agora_domain::{
-    Command, Currency,
+    Command, Currency, ErrorText,
     app::{App, AppCapability},
     document::DocumentId,
     id::PrefixedId,
@@ -54,9 +51,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Creates a shipping method."),
         Endpoint::write(Method::POST, "/api/v2/shipping-methods/flat", "createFlatShippingMethod", create_flat)
             .needs(Permission::SettingsWrite)
-            .about("Creates a shipping method with one fee, together with its template. It needs no codes.")
-            .body::<NewBody<FlatFee>>()
-            .creates::<DocumentView<ShippingMethod>>(),
+            .about("Creates a shipping method with one fee, together with its template. It needs no codes."),
         lists::list::<ShippingMethod, ()>(METHODS, "listShippingMethods", None)
             .needs(Permission::SettingsRead)
             .about("Lists shipping methods, oldest first."),
@@ -96,13 +91,14 @@ fn check_kept(_: &ShippingTemplate, before: &ShippingTemplate, patch: &Value, re
     let stored = json!(before.zones);
     for field in ["postcodes", "delivery_days"] {
         if has(&stored, field) && !has(given, field) {
-            reader.wrong("/zones", "REQUIRED", format_args!("would lose {field}: send it, or null to remove it"));
+            let message = ErrorText::new("would lose {field}: send it, or null to remove it").with("field", field);
+            reader.wrong("/zones", "REQUIRED", message);
         }
     }
 }
 
-async fn create_flat(mut call: Call) -> ApiResult<Reply> {
-    let write = RuleWrite::receive(&mut call, None).await?;
+async fn create_flat(call: Call, sent: SentBody<NewBody<FlatFee>>) -> ApiResult<Created<DocumentView<ShippingMethod>>> {
+    let write = RuleWrite::new(&call, &sent).await?;
     let fee = write.read(|reader| {
         let content = reader.content(&FLAT_FORM, &write.given, &Value::Null)?;
         let Some(fee) = flat_fee::read(reader, "", &content) else { return Ok(None) };
@@ -113,7 +109,5 @@ async fn create_flat(mut call: Call) -> ApiResult<Reply> {
         Ok(Some(fee))
     })?;
     let written = write.submit(&call, |_| Ok(Command::Rule(RuleRequest::AddFlatFee(Box::new(fee))))).await?;
-    let document = written_document(&written)?;
-    let location = format!("{METHODS}/{}", DocumentId::<ShippingMethod>::from(document.id));
-    Ok(documents::show_written::<ShippingMethod>(&written, document, Success::Created)?.at(location))
+    documents::created(&written, METHODS)
 }

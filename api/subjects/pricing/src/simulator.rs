@@ -7,7 +7,7 @@ use agora_actors::{QuoteOptions, ReadView, Simulation};
 use agora_api_base::{
     access::auth::Access,
     documents::remove_fields,
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, SentBody},
     forms::NewBody,
     request::{
         body::parse,
@@ -17,12 +17,12 @@ use agora_api_base::{
     },
     response::{
         problem::{ApiResult, Problem},
-        reply::Reply,
+        typed::Json,
     },
     shared::{bill_views::QuoteView, purchase_body::PurchaseBody, settings::settings_in},
 };
 use agora_domain::{
-    Uid,
+    ErrorText, Uid,
     catalogue::PRICE_CODE_CHARS_MAX,
     document::DocumentId,
     form,
@@ -47,9 +47,7 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::act(Method::POST, "/api/v2/promotions/simulate", "simulatePromotions", simulate)
             .needs(Permission::PromotionsRead)
             .requires(Access::Shop)
-            .about("Returns a quote for any time and customer, with the stored promotions or others.")
-            .body::<SimulationBody>()
-            .returns::<QuoteView<'static>>(),
+            .about("Returns a quote for any time and customer, with the stored promotions or others."),
     ]
 }
 
@@ -95,11 +93,10 @@ struct SimulatedCustomer {
     uses: BTreeMap<String, u64>,
 }
 
-async fn simulate(mut call: Call) -> ApiResult<Reply> {
-    let bytes = call.body().await?;
-    let given: SimulationBody = parse(&bytes)?;
+async fn simulate(call: Call, sent: SentBody<SimulationBody>) -> ApiResult<Json<QuoteView<'static>>> {
+    let given = sent.parse()?;
     let mut check = Check::default();
-    let purchase = call.purchase(&mut check, "", parse::<PurchaseBody>(&without_simulation_fields(&bytes)?)?);
+    let purchase = call.purchase(&mut check, "", parse::<PurchaseBody>(&without_simulation_fields(sent.bytes())?)?);
     let at = check.value("/at", given.at.clone());
 
     let mut drafts = given.promotions.iter().flatten().chain(&given.draft);
@@ -146,7 +143,9 @@ impl SimulationBody {
         let mut rules = stored.clone();
         if let Some(promotions) = &self.promotions {
             if promotions.len() > SIMULATED_PROMOTIONS_MAX {
-                let message = format_args!("must have at most {SIMULATED_PROMOTIONS_MAX}, has {}", promotions.len());
+                let message = ErrorText::new("must have at most {max}, has {count}")
+                    .with("max", SIMULATED_PROMOTIONS_MAX)
+                    .with("count", promotions.len());
                 check.wrong("/promotions", "TOO_MANY", message);
             }
             rules.promotions.clear();

@@ -2,19 +2,19 @@
 
 use agora_api_base::{
     access::auth::Access,
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, SentBody},
     forms::{
         Form, NewBody, RuleReader,
         replace::{self, ReplacedView},
     },
-    request::headers::Reading,
+    request::headers::{Expected, Reading},
     response::{
         problem::{ApiResult, FieldError, Problem},
-        reply::Reply,
+        typed::Json,
     },
 };
 use agora_domain::{
-    SkuId,
+    ErrorText, SkuId,
     id::PrefixedId,
     people::Permission,
     stock::{BUNDLE_COMPONENTS_MAX, SkuPolicy},
@@ -27,14 +27,10 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get(PATH, Access::Shop, "getSkuPolicy", read)
             .needs(Permission::CatalogRead)
-            .about("Returns the limits of a SKU and its components. Before the first change, the version is 0.")
-            .returns::<ReplacedView<SkuPolicy>>(),
+            .about("Returns the limits of a SKU and its components. Before the first change, the version is 0."),
         Endpoint::write(Method::PUT, PATH, "replaceSkuPolicy", put)
             .needs(Permission::CatalogWrite)
-            .about("Replaces the limits of a SKU and its components, if `If-Match` names their version.")
-            .versioned()
-            .body::<NewBody<SkuPolicy>>()
-            .returns::<ReplacedView<SkuPolicy>>(),
+            .about("Replaces the limits of a SKU and its components, if `If-Match` names their version."),
     ]
 }
 
@@ -43,7 +39,10 @@ static FORM: Form<SkuPolicy> = Form::new(checked);
 fn checked(policy: SkuPolicy, reader: &mut RuleReader<'_>) -> ApiResult<SkuPolicy> {
     let count = policy.bundle.len();
     if count > BUNDLE_COMPONENTS_MAX {
-        reader.wrong("/bundle", "TOO_MANY", format_args!("must have at most {BUNDLE_COMPONENTS_MAX}, has {count}"));
+        let message = ErrorText::new("must have at most {max}, has {count}")
+            .with("max", BUNDLE_COMPONENTS_MAX)
+            .with("count", count);
+        reader.wrong("/bundle", "TOO_MANY", message);
     }
     for (row, component) in policy.bundle.iter().enumerate() {
         if policy.bundle[..row].iter().any(|earlier| earlier.sku_id == component.sku_id) {
@@ -58,18 +57,22 @@ fn checked(policy: SkuPolicy, reader: &mut RuleReader<'_>) -> ApiResult<SkuPolic
     Ok(policy)
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
-    let sku: SkuId = call.id("sku_id")?;
+async fn read(call: Call, sku: SkuId) -> ApiResult<Json<ReplacedView<SkuPolicy>>> {
     let rows = call.view(Reading::One).await?;
     rows.sku(sku)?.ok_or_else(|| Problem::not_found(SkuId::KIND, sku.to_string()))?;
-    replace::show_stored::<SkuPolicy>(&rows, sku.0, ())
+    replace::stored(&rows, sku.0, ())
 }
 
-async fn put(call: Call) -> ApiResult<Reply> {
-    let sku: SkuId = call.id("sku_id")?;
+async fn put(
+    call: Call,
+    sku: SkuId,
+    expected: Expected,
+    sent: SentBody<NewBody<SkuPolicy>>,
+) -> ApiResult<Json<ReplacedView<SkuPolicy>>> {
     let accept = move |policy: &SkuPolicy| {
         let Some(row) = policy.bundle.iter().position(|component| component.sku_id == sku) else { return Ok(()) };
         Err(Problem::invalid(FieldError::body(format!("/bundle/{row}/sku_id"), "INVALID", "is the bundle itself")))
     };
-    replace::put(&FORM, call, sku.0, accept).await
+    let write = replace::begin(&call, sku.0, expected, &sent).await?;
+    replace::finish(&FORM, &call, write, accept).await
 }

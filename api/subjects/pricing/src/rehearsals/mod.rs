@@ -11,16 +11,11 @@ use std::{cmp::Reverse, sync::Arc, time::Duration};
 use agora_api_base::{
     access::auth::Access,
     documents::path_id,
-    endpoint::{Call, Endpoint},
-    request::{
-        body::{Nothing, parse_or_empty},
-        check::Check,
-        headers::Reading,
-        inputs::Ranged,
-    },
+    endpoint::{Call, Endpoint, NoBody, OptionalBody},
+    request::{check::Check, headers::Reading, inputs::Ranged},
     response::{
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
+        typed::{Accepted, Json},
     },
     state::ApiState,
 };
@@ -62,18 +57,13 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::write(Method::POST, "/api/v2/flash-sales/{flash_sale_id}/rehearse", "rehearseFlashSale", rehearse)
             .needs(Permission::PromotionsWrite)
-            .about("Starts a rehearsal: virtual buyers rush for the sale in a copy of the shop's rules and stock.")
-            .optional_body::<NewRehearsal>()
-            .starts::<Rehearsal>(),
+            .about("Starts a rehearsal: virtual buyers rush for the sale in a copy of the shop's rules and stock."),
         Endpoint::get("/api/v2/flash-sales/{flash_sale_id}/rehearsals", Access::Shop, "listRehearsals", list)
             .needs(Permission::PromotionsRead)
-            .about("Lists the recent rehearsals of a flash sale with their reports, newest first.")
-            .returns::<RehearsalList>(),
+            .about("Lists the recent rehearsals of a flash sale with their reports, newest first."),
         Endpoint::write(Method::POST, "/api/v2/flash-sales/{flash_sale_id}/rehearsals/stop", "stopRehearsal", stop)
             .needs(Permission::PromotionsWrite)
-            .about("Stops the running rehearsal of a flash sale, if there is one.")
-            .optional_body::<Nothing>()
-            .returns::<RehearsalList>(),
+            .about("Stops the running rehearsal of a flash sale, if there is one."),
     ]
 }
 
@@ -124,8 +114,7 @@ fn choose_member(api: &ApiState) -> ApiResult<u64> {
     Ok(members.iter().filter(|member| member.role == Role::Follower).map(|member| member.id).min().unwrap_or(api.node))
 }
 
-async fn rehearse(mut call: Call) -> ApiResult<Reply> {
-    let given: NewRehearsal = parse_or_empty(&call.body().await?)?;
+async fn rehearse(call: Call, OptionalBody(given): OptionalBody<NewRehearsal>) -> ApiResult<Accepted<Rehearsal>> {
     let mut check = Check::default();
     let buyers = check.value("/buyers", given.buyers).unwrap_or(1_000);
     let at_once = check.value("/at_once", given.at_once).unwrap_or(100).min(buyers);
@@ -161,7 +150,7 @@ async fn rehearse(mut call: Call) -> ApiResult<Reply> {
         all = ask(&call.api, node, &RehearsalQuery::Start(Box::new(new))).await.ok_or_else(silent)?;
     }
     match all.iter().find(|one| one.id == id) {
-        Some(own) if own.request == request => Ok(Reply::json(Success::Accepted, own)),
+        Some(own) if own.request == request => Ok(Accepted::new(own)),
         Some(_) => {
             Err(Problem::new(Code::IdempotencyKeyReused, "this key has started another rehearsal: use a new key"))
         }
@@ -174,20 +163,18 @@ async fn rehearse(mut call: Call) -> ApiResult<Reply> {
     }
 }
 
-async fn reply(call: &Call, sale: DocumentId<FlashSale>, query: RehearsalQuery) -> ApiResult<Reply> {
+async fn reply(call: &Call, sale: DocumentId<FlashSale>, query: RehearsalQuery) -> ApiResult<Json<RehearsalList>> {
     let mut all = ask_all(&call.api, &query).await;
     all.retain(|one| one.request.flash_sale_id == sale);
-    Ok(Reply::json(Success::Ok, &RehearsalList { data: all }))
+    Ok(Json::new(&RehearsalList { data: all }))
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
+async fn list(call: Call) -> ApiResult<Json<RehearsalList>> {
     reply(&call, find_sale(&call).await?.0, RehearsalQuery::List).await
 }
 
 /// Also works for a sale that was deleted during its rehearsal.
-async fn stop(mut call: Call) -> ApiResult<Reply> {
-    let Nothing {} = parse_or_empty(&call.body().await?)?;
-    let sale = path_id::<FlashSale>(&call)?;
+async fn stop(call: Call, _: NoBody, sale: DocumentId<FlashSale>) -> ApiResult<Json<RehearsalList>> {
     call.require_level(AUDIT_LEVEL)?;
     reply(&call, sale, RehearsalQuery::Stop(sale)).await
 }
