@@ -3,16 +3,16 @@
 use agora_api_base::{
     access::auth::Access,
     documents::json_text,
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, SentBody},
     forms::{
         Form, PatchBody, RuleWrite,
         replace::{self, ReplacedView},
     },
-    request::headers::Reading,
-    response::{problem::ApiResult, reply::Reply},
+    request::headers::{Expected, Reading},
+    response::{problem::ApiResult, typed::Json},
 };
 use agora_domain::{
-    Command,
+    Command, ErrorText,
     document::{DocumentBody, DocumentOperation},
     id::OrderSerial,
     people::Permission,
@@ -38,25 +38,21 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get(PATH, Access::Shop, "getOrderNumbering", read)
             .needs(Permission::SettingsRead)
-            .about("Returns how the short numbers of new orders are made.")
-            .returns::<ReplacedView<OrderNumbering, NextNumber>>(),
+            .about("Returns how the short numbers of new orders are made."),
         Endpoint::write(Method::PATCH, PATH, "changeOrderNumbering", change)
             .needs(Permission::SettingsWrite)
-            .about("Changes the prefix or the start, if `If-Match` names their version. `null` restores a default.")
-            .versioned()
-            .body::<PatchBody<NumberingChange>>()
-            .returns::<ReplacedView<OrderNumbering, NextNumber>>(),
+            .about("Changes the prefix or the start, if `If-Match` names their version. `null` restores a default."),
     ]
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
+async fn read(call: Call) -> ApiResult<Json<ReplacedView<OrderNumbering, NextNumber>>> {
     let rows = call.view(Reading::One).await?;
     let numbering = rows.order_numbering()?;
     let next =
         OrderSerial { count: rows.next_order_count()?.max(numbering.start_at), prefix: numbering.prefix_place() };
     // The next number tells how many orders the whole shop has.
     let more = NextNumber { next_short_no: call.report_scope().is_none().then(|| numbering.text_of(next)) };
-    replace::show_stored::<OrderNumbering>(&rows, OrderNumbering::KIND.only_id(), more)
+    replace::stored(&rows, OrderNumbering::KIND.only_id(), more)
 }
 
 /// The change is an action, so that only the leader adds to the list of prefixes.
@@ -65,12 +61,8 @@ fn command(write: &RuleWrite) -> ApiResult<Command> {
         let read = reader.content(&FORM, &write.given, &Value::Null)?;
         let prefix = read["prefix"].as_str().unwrap_or_default();
         if !OrderNumbering::is_prefix(prefix) {
-            let chars_max = ORDER_PREFIX_CHARS_MAX;
-            reader.wrong(
-                "/prefix",
-                "INVALID",
-                format_args!("must be up to {chars_max} of A-Z and 0-9, a letter first"),
-            );
+            let message = ErrorText::new("must be up to {max} of A-Z and 0-9, a letter first");
+            reader.wrong("/prefix", "INVALID", message.with("max", ORDER_PREFIX_CHARS_MAX));
         }
         Ok(Some(NumberingChange {
             prefix: write.given.get("prefix").map(|_| prefix.to_owned()),
@@ -80,7 +72,11 @@ fn command(write: &RuleWrite) -> ApiResult<Command> {
     write.request::<OrderNumbering>(DocumentOperation::Perform(json_text(&change))).map(Command::Document)
 }
 
-async fn change(mut call: Call) -> ApiResult<Reply> {
-    let written = replace::receive(&mut call, OrderNumbering::KIND.only_id()).await?.submit(&call, command).await?;
-    replace::show_written::<OrderNumbering>(&written, ())
+async fn change(
+    call: Call,
+    expected: Expected,
+    sent: SentBody<PatchBody<NumberingChange>>,
+) -> ApiResult<Json<ReplacedView<OrderNumbering, NextNumber>>> {
+    let write = replace::begin(&call, OrderNumbering::KIND.only_id(), expected, &sent).await?;
+    replace::written(&write.submit(&call, command).await?, NextNumber { next_short_no: None })
 }

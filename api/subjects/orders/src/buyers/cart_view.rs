@@ -6,9 +6,9 @@ use agora_api_base::{
     endpoint::Call,
     response::{
         money::MoneyView,
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
         text::Text,
+        typed::TypedReply,
     },
     shared::{
         approvals::approval_rules,
@@ -196,17 +196,27 @@ fn show_obstacle(
     }
 }
 
+pub type CartReply<const STATUS: u16 = 200> = TypedReply<CartView<'static>, STATUS>;
+
 /// Prices a cart, and returns the response with it.
-pub fn show_cart(call: &Call, view: ReadView, mut stored: StoredCart, success: Success) -> ApiResult<Reply> {
+pub fn show_cart<const STATUS: u16>(
+    call: &Call,
+    view: ReadView,
+    mut stored: StoredCart,
+) -> ApiResult<CartReply<STATUS>> {
     if stored.cart.status != CartStatus::Open {
         stored.cart.lines.clear();
     }
-    show_priced(call, CartPrices::new(call, view, &stored.cart)?, stored, success)
+    show_priced(call, CartPrices::new(call, view, &stored.cart)?, stored)
 }
 
 /// Returns the response with a cart. Only that for a new cart of a guest contains its token, so that
 /// a client that may only read cannot obtain it.
-pub fn show_priced(call: &Call, prices: CartPrices, stored: StoredCart, success: Success) -> ApiResult<Reply> {
+pub fn show_priced<const STATUS: u16>(
+    call: &Call,
+    prices: CartPrices,
+    stored: StoredCart,
+) -> ApiResult<CartReply<STATUS>> {
     let StoredCart { id, version, cart } = stored;
     let CartPrices { ref view, mut priced, deliveries, .. } = prices;
     let rules = call.api.shop.rules()?;
@@ -271,8 +281,7 @@ pub fn show_priced(call: &Call, prices: CartPrices, stored: StoredCart, success:
         asked_fields: asked.map(|field| field.key.clone()).collect(),
         fields,
         id: id.into(),
-        token: (is_guest && success == Success::Created && gets_guest_tokens(call, view)?)
-            .then(|| call.api.tokens.carts.token(id)),
+        token: (is_guest && STATUS == 201 && gets_guest_tokens(call, view)?).then(|| call.api.tokens.carts.token(id)),
         user_id: cart.account().map(Text),
         order_token: order.map(|order| order_token(&call.api, view, order)).transpose()?,
         lines,
@@ -298,7 +307,7 @@ pub fn show_priced(call: &Call, prices: CartPrices, stored: StoredCart, success:
         destination: cart.destination.map(|area| call.caller.shown_order_address(area.into()).into()),
         shipping_method_id: cart.shipping_method_id,
     };
-    Ok(Reply::json(success, &body))
+    Ok(TypedReply::new(&body))
 }
 
 /// Whether the client gets the tokens of a guest. They stay valid after a member of staff has left,

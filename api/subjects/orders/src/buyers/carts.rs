@@ -7,26 +7,22 @@ use agora_api_base::{
         identity,
         permissions::OpenTo,
     },
-    documents::{json_text, write_unkeyed},
-    endpoint::{Call, Endpoint, written_document},
+    documents::json_text,
+    endpoint::{Call, Endpoint, JsonBody, OptionalSentBody, written_document},
     kinds::CartReminder,
     request::{
         as_sent::SentRequest,
-        body::{parse, parse_or_empty},
         check::Check,
         headers::Reading,
         inputs::{GivenId, Ranged},
     },
-    response::{
-        problem::{ApiResult, Code, FieldError, Problem, Success},
-        reply::Reply,
-    },
+    response::problem::{ApiResult, Code, FieldError, Problem},
     shared::buyers::cart_access::StoredCart,
 };
 use agora_domain::{
     AccountId, Command, KeyRef, Rejection, SkuId, Uid,
     buyers::{BuyerRequest, Cart, CartAction, CartChoice, CartLine, CartStatus},
-    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, TERMS_LEVEL},
+    document::{DocumentId, DocumentRequest, TERMS_LEVEL},
     fields::{FieldOwner, FieldValues, GivenValues},
     id::PrefixedId,
     people::Permission,
@@ -42,7 +38,7 @@ use super::{
     cart_contents::{CartContents, CartPatch, NewCart, changed_values, check_codes, prepare_choices, remove_repeats},
     cart_freshness::{recent_cart, view_after},
     cart_quote::{CartPrices, find_sku, is_for_sale},
-    cart_view::{CartView, show_cart, show_priced},
+    cart_view::{CartReply, show_cart, show_priced},
 };
 
 const ONE: &str = "/api/v2/carts/{cart_id}";
@@ -57,52 +53,38 @@ pub fn endpoints() -> Vec<Endpoint> {
             .open_to(OpenTo::Customers)
             .requires(Access::Visitor)
             .about("Creates a guest's cart with its token. For an account, returns its open cart or creates one.")
-            .optional_body::<NewCart>()
-            .may_fail_with(&[Code::NotFound, Code::SkuNotSellable])
-            .creates::<CartView>(),
+            .may_fail_with(&[Code::NotFound, Code::SkuNotSellable]),
         Endpoint::get(ONE, Access::Shop, "getCart", read)
             .needs(Permission::OrdersRead)
             .open_to(OpenTo::AlsoCartToken)
-            .about("Returns a cart with current prices and warnings.")
-            .returns::<CartView>(),
+            .about("Returns a cart with current prices and warnings."),
         Endpoint::write(Method::PATCH, ONE, "changeCart", patch)
             .needs(Permission::OrdersWrite)
             .open_to(OpenTo::AlsoCartToken)
-            .about("Sets the coupon codes, the destination, the shipping method, an invite code or a guest's e-mail address.")
-            .body::<CartPatch>()
-            .returns::<CartView>(),
+            .about("Sets the coupon codes, the destination, the shipping method, an invite code or a guest's e-mail address."),
         Endpoint::write(Method::POST, "/api/v2/carts/{cart_id}/lines", "addCartLine", add_line)
             .needs(Permission::OrdersWrite)
             .open_to(OpenTo::AlsoCartToken)
-            .about("Adds units with the values of own fields. They join a line only if it has the same SKU and values.")
-            .body::<NewCartLine>()
-            .returns::<CartView>(),
+            .about("Adds units with the values of own fields. They join a line only if it has the same SKU and values."),
         Endpoint::write(Method::PUT, LINE, "setCartLine", put_line)
             .needs(Permission::OrdersWrite)
             .open_to(OpenTo::AlsoCartToken)
             .about("Sets the quantity of a line and accepts its current price. 0 removes the line.")
-            .describes(line_parameter)
-            .body::<CartQuantity>()
-            .returns::<CartView>(),
+            .describes(line_parameter),
         Endpoint::write(Method::DELETE, LINE, "deleteCartLine", async |call: Call| set_line(&call, 0, None).await)
             .needs(Permission::OrdersWrite)
             .open_to(OpenTo::AlsoCartToken)
             .about("Removes a line from a cart.")
-            .describes(line_parameter)
-            .returns::<CartView>(),
+            .describes(line_parameter),
         Endpoint::write(Method::POST, "/api/v2/carts/{cart_id}/merge", "mergeCarts", merge)
             .needs(Permission::OrdersWrite)
             .open_to(OpenTo::Customers)
-            .about("Moves a guest's cart into this one. A line that is in both gets the larger quantity.")
-            .body::<CartMerge>()
-            .returns::<CartView>(),
+            .about("Moves a guest's cart into this one. A line that is in both gets the larger quantity."),
         Endpoint::write(Method::POST, "/api/v2/carts/{cart_id}/restore", "restoreCart", restore)
             .needs(Permission::OrdersWrite)
             .open_to(OpenTo::AlsoCartToken)
             .about("Copies the lines and codes of an abandoned cart into this one, as a merge does.")
-            .body::<CartRestoration>()
-            .may_fail_with(&[Code::LinkExpired])
-            .returns::<CartView>(),
+            .may_fail_with(&[Code::LinkExpired]),
     ]
 }
 
@@ -144,9 +126,9 @@ struct CartRestoration {
     token: String,
 }
 
-async fn open(mut call: Call) -> ApiResult<Reply> {
+async fn open(call: Call, sent: ApiResult<OptionalSentBody<NewCart>>) -> ApiResult<CartReply<201>> {
     call.check_public()?;
-    let mut given = parse_or_empty::<NewCart>(&call.body().await?)?;
+    let mut given = sent?.parse()?;
     let mut check = Check::default();
     let named = check.value("/user_id", given.user_id.take());
     let own = if let Principal::Customer(own) = call.principal() { Some(own) } else { None };
@@ -199,7 +181,7 @@ async fn view_with(call: &Call, account: AccountId) -> ApiResult<ReadView> {
     Ok(view)
 }
 
-async fn open_cart_of(call: &Call, account: AccountId, invite_code: Option<&str>) -> ApiResult<Option<Reply>> {
+async fn open_cart_of(call: &Call, account: AccountId, invite_code: Option<&str>) -> ApiResult<Option<CartReply<201>>> {
     let view = view_with(call, account).await?;
     let Some(document) = view.document_by_code::<Cart>(&account.to_string())? else { return Ok(None) };
     let stored = StoredCart::new(&document)?;
@@ -207,34 +189,36 @@ async fn open_cart_of(call: &Call, account: AccountId, invite_code: Option<&str>
         call.count_write()?;
         count_size(call, &stored.cart)?;
         let action = CartAction::Choose(vec![CartChoice::InviteCode(invite_code.map(str::to_owned))]);
-        let operation = DocumentOperation::Perform(json_text(&(action, call.api.shop.wall_ms())));
-        let written = write_unkeyed::<Cart>(call, Some(stored.id), None, operation).await?;
-        return show_written(call, view, &written, Success::Created).await.map(Some);
+        let written = call.write_once(command(stored.id, action, call.api.shop.wall_ms())).await?;
+        return show_written(call, view, &written).await.map(Some);
     }
-    show_read(call, view, stored, Success::Created).await.map(Some)
+    show_read(call, view, stored).await.map(Some)
 }
 
-async fn create(call: &Call, empty: Cart, invite_code: Option<&str>, contents: CartContents) -> ApiResult<Reply> {
+async fn create(
+    call: &Call,
+    empty: Cart,
+    invite_code: Option<&str>,
+    contents: CartContents,
+) -> ApiResult<CartReply<201>> {
     call.count_write()?;
     let now = Timestamp::clamped(call.api.shop.wall_ms());
     let (mut cart, prices) = contents.fill(call, empty).await?;
     cart.invite_code = invite_code.map(str::to_owned);
     count_size(call, &cart)?;
 
-    let operation = DocumentOperation::Create(json_text(&cart.changed_at(now.ms())));
-    let written = write_unkeyed::<Cart>(call, None, None, operation).await?;
-    show_predicted(call, prices, &written, Success::Created).await
+    let written = call.write_once(DocumentRequest::create(&cart.changed_at(now.ms()))).await?;
+    show_predicted(call, prices, &written).await
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
+async fn read(call: Call) -> ApiResult<CartReply> {
     call.count_write()?;
     let view = call.view(Reading::One).await?;
     let stored = StoredCart::in_view(&call, &view)?;
-    show_read(&call, view, stored, Success::Ok).await
+    show_read(&call, view, stored).await
 }
 
-async fn patch(mut call: Call) -> ApiResult<Reply> {
-    let mut given = parse::<CartPatch>(&call.body().await?)?;
+async fn patch(call: Call, JsonBody(mut given): JsonBody<CartPatch>) -> ApiResult<CartReply> {
     let fields = given.fields.take();
     let wants_cheapest = given.cheapest_shipping;
     let mut choices = given.into_choices(Check::default())?;
@@ -273,12 +257,11 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
     }
     count_size(&call, &cart)?;
 
-    let write =
-        |key, choices| call.write_under(key, command(id, &CartAction::Choose(choices), call.api.shop.wall_ms()));
+    let write = |key, choices| call.write_under(key, command(id, CartAction::Choose(choices), call.api.shop.wall_ms()));
     if !wants_cheapest {
-        let written = write(key_of(&call, id, &CartAction::Choose(requested))?, choices).await?;
+        let written = write(key_of(&call, id, CartAction::Choose(requested))?, choices).await?;
         let view = if is_latest { view } else { view_after(&call, &written).await? };
-        return show_written(&call, view, &written, Success::Ok).await;
+        return show_written(&call, view, &written).await;
     }
 
     for choice in &choices {
@@ -294,18 +277,16 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
 
     let key = call.key_of_content(json_text(&(id.to_string(), requested, "cheapest_shipping")).as_bytes())?;
     let written = write(key, choices).await?;
-    show_predicted(&call, prices, &written, Success::Ok).await
+    show_predicted(&call, prices, &written).await
 }
 
-async fn put_line(mut call: Call) -> ApiResult<Reply> {
-    let given = parse::<CartQuantity>(&call.body().await?)?;
+async fn put_line(call: Call, JsonBody(given): JsonBody<CartQuantity>) -> ApiResult<CartReply> {
     let mut check = Check::default();
     let quantity = check.read("/quantity", given.quantity);
     set_line(&call, check.done(quantity)?, given.fields).await
 }
 
-async fn add_line(mut call: Call) -> ApiResult<Reply> {
-    let given = parse::<NewCartLine>(&call.body().await?)?;
+async fn add_line(call: Call, JsonBody(given): JsonBody<NewCartLine>) -> ApiResult<CartReply> {
     let mut check = Check::default();
     let sku_id = check.read("/sku_id", given.sku_id);
     let quantity = check.read("/quantity", given.quantity);
@@ -320,7 +301,7 @@ async fn replace_line(
     sku_id: Option<SkuId>,
     quantity: u32,
     given: Option<GivenValues>,
-) -> ApiResult<Reply> {
+) -> ApiResult<CartReply> {
     call.require_level(TERMS_LEVEL)?;
     let (StoredCart { id, mut cart, .. }, view) = StoredCart::latest(call).await?;
     let content = json_text(&(id.to_string(), old_id, sku_id.map(|id| id.to_string()), quantity, &given));
@@ -328,12 +309,12 @@ async fn replace_line(
     let key = sent.key;
     let write = |new| {
         let action = CartAction::ReplaceLine { old_id: old_id.map(str::to_owned), new };
-        call.write_under(key, command(id, &action, call.api.shop.wall_ms()))
+        call.write_under(key, command(id, action, call.api.shop.wall_ms()))
     };
     // The leader answers a retry with its stored outcome, and rejects any change of a closed cart.
     if quantity == 0 || sent.is_key_used() || cart.status != CartStatus::Open {
         count_size(call, &cart)?;
-        return show_written(call, view, &write(None).await?, Success::Ok).await;
+        return show_written(call, view, &write(None).await?).await;
     }
 
     let old = old_id.and_then(|id| cart.lines.iter().find(|line| line.id() == id));
@@ -365,10 +346,10 @@ async fn replace_line(
     }
     line.seen_price = prices.priced.unit_price(&line).map_or(line.seen_price, Into::into);
     let written = write(Some(line)).await?;
-    show_predicted(call, prices, &written, Success::Ok).await
+    show_predicted(call, prices, &written).await
 }
 
-async fn set_line(call: &Call, quantity: u32, fields: Option<GivenValues>) -> ApiResult<Reply> {
+async fn set_line(call: &Call, quantity: u32, fields: Option<GivenValues>) -> ApiResult<CartReply> {
     let line_id = call.param("sku_id");
     if fields.is_some() || line_id.starts_with(CartLine::ID_PREFIX) {
         return Box::pin(replace_line(call, Some(line_id), SkuId::parse_prefixed(line_id).ok(), quantity, fields))
@@ -388,17 +369,17 @@ async fn set_line(call: &Call, quantity: u32, fields: Option<GivenValues>) -> Ap
         count_size(call, &cart)?;
 
         let request = BuyerRequest::SetCartLine { cart: id, sku_id, quantity, now_ms: call.api.shop.wall_ms() };
-        let written = call.write_under(key_of(call, id, &action(None))?, Command::Buyer(request)).await?;
-        return show_written(call, view_after(call, &written).await?, &written, Success::Ok).await;
+        let written = call.write_under(key_of(call, id, action(None))?, Command::Buyer(request)).await?;
+        return show_written(call, view_after(call, &written).await?, &written).await;
     }
 
     let (StoredCart { id, mut cart, .. }, view) = StoredCart::latest(call).await?;
     let sku = find_sku(&view, sku_id)?;
-    let key = key_of(call, id, &action(None))?;
-    let write = |price| call.write_under(key, command(id, &action(price), call.api.shop.wall_ms()));
+    let key = key_of(call, id, action(None))?;
+    let write = |price| call.write_under(key, command(id, action(price), call.api.shop.wall_ms()));
     if quantity == 0 || !is_for_sale(call, &view, &sku)? {
         count_size(call, &cart)?;
-        return show_written(call, view, &write(None).await?, Success::Ok).await;
+        return show_written(call, view, &write(None).await?).await;
     }
 
     let line = CartLine::new(sku_id, quantity, sku.terms.price.into());
@@ -410,7 +391,7 @@ async fn set_line(call: &Call, quantity: u32, fields: Option<GivenValues>) -> Ap
 
     let price = prices.priced.unit_price(&line).unwrap_or(sku.terms.price);
     let written = write(Some(price.into())).await?;
-    show_predicted(call, prices, &written, Success::Ok).await
+    show_predicted(call, prices, &written).await
 }
 
 /// A checkout is not counted, so a buyer who has reached the limit can still order.
@@ -421,31 +402,28 @@ fn count_size(call: &Call, cart: &Cart) -> ApiResult<()> {
     call.api.limits.count_cart(call.principal(), call.network.filter(|_| call.caller.is_buyer()), json_text(cart).len())
 }
 
-fn command(id: Uid, action: &CartAction, now_ms: i64) -> Command {
-    let operation = DocumentOperation::Perform(json_text(&(action, now_ms)));
-    Command::Document(DocumentRequest { kind: Cart::KIND.number, id: Some(id), if_version: None, operation })
+fn command(id: Uid, action: CartAction, now_ms: i64) -> Command {
+    DocumentRequest::perform::<Cart>(id, &(action, now_ms)).into()
 }
 
 /// The fingerprint contains only the `requested` part of an action, because a retry has another time
 /// and may find another price.
-fn key_of(call: &Call, id: Uid, requested: &CartAction) -> ApiResult<KeyRef> {
+fn key_of(call: &Call, id: Uid, requested: CartAction) -> ApiResult<KeyRef> {
     call.key(&command(id, requested, 0))
 }
 
-async fn merge(mut call: Call) -> ApiResult<Reply> {
-    let given = parse::<CartMerge>(&call.body().await?)?;
+async fn merge(call: Call, JsonBody(given): JsonBody<CartMerge>) -> ApiResult<CartReply> {
     let (StoredCart { id: into, cart, .. }, view) = StoredCart::latest(&call).await?;
     let invalid = || Problem::invalid(FieldError::body("/cart_token", "INVALID", "must be the token of another cart"));
     let from = call.api.tokens.carts.open(&given.cart_token).filter(|from| *from != into).ok_or_else(invalid)?;
     count_size(&call, &cart)?;
     let written = call.write(Command::Buyer(BuyerRequest::MergeCarts { from, into })).await?;
-    show_written(&call, view, &written, Success::Ok).await
+    show_written(&call, view, &written).await
 }
 
 /// The link never opens the abandoned cart itself. A stranger may have made that one, and its token would
 /// then open the recipient's order.
-async fn restore(mut call: Call) -> ApiResult<Reply> {
-    let CartRestoration { token } = parse(&call.body().await?)?;
+async fn restore(call: Call, JsonBody(CartRestoration { token }): JsonBody<CartRestoration>) -> ApiResult<CartReply> {
     let (StoredCart { id, cart, .. }, view) = StoredCart::latest(&call).await?;
     let key = call.key_of_content(json_text(&(id.to_string(), &token)).as_bytes())?;
 
@@ -462,38 +440,45 @@ async fn restore(mut call: Call) -> ApiResult<Reply> {
 
     let now = Timestamp::clamped(call.api.shop.wall_ms());
     if reminder.restored_at.is_none() {
-        let patch = DocumentOperation::Patch(json!({"restored_at": now}).to_string());
-        write_unkeyed::<CartReminder>(&call, Some(reminder_id), None, patch).await?;
+        call.write_once(DocumentRequest::patch::<CartReminder>(reminder_id, &json!({"restored_at": now}))).await?;
     }
     let action = CartAction::Absorb(Box::new(abandoned.without_buyer()));
-    let written = call.write_under(key, command(id, &action, now.ms())).await?;
-    show_written(&call, view, &written, Success::Ok).await
+    let written = call.write_under(key, command(id, action, now.ms())).await?;
+    show_written(&call, view, &written).await
 }
 
-async fn show_read(call: &Call, view: ReadView, stored: StoredCart, success: Success) -> ApiResult<Reply> {
+async fn show_read<const STATUS: u16>(call: &Call, view: ReadView, stored: StoredCart) -> ApiResult<CartReply<STATUS>> {
     let lines = stored.cart.lines.len();
     let index = view.index();
     let staleness = view.staleness();
     let view = call.fetch_cart_rates(&stored.cart, view).await?;
-    let show = move |call: &Call| Ok(show_cart(call, view, stored, success)?.read(index, staleness));
+    let show = move |call: &Call| Ok(show_cart(call, view, stored)?.read_at(index, staleness));
     call.price_basket(lines, show).await
 }
 
-async fn show_written(call: &Call, view: ReadView, written: &Written, success: Success) -> ApiResult<Reply> {
+async fn show_written<const STATUS: u16>(
+    call: &Call,
+    view: ReadView,
+    written: &Written,
+) -> ApiResult<CartReply<STATUS>> {
     let stored = StoredCart::new(written_document(written)?)?;
     let view = call.fetch_cart_rates(&stored.cart, view).await?;
-    let reply = call.price_written(stored.cart.lines.len(), move |call| show_cart(call, view, stored, success)).await?;
-    Ok(reply.written(written.index, written.replayed))
+    let reply = call.price_written(stored.cart.lines.len(), move |call| show_cart(call, view, stored)).await?;
+    Ok(reply.written(written))
 }
 
 /// Shows a written cart with the prices from before the write. After a retry or a simultaneous change,
 /// it can have other contents. It is then priced again.
-async fn show_predicted(call: &Call, prices: CartPrices, written: &Written, success: Success) -> ApiResult<Reply> {
+async fn show_predicted<const STATUS: u16>(
+    call: &Call,
+    prices: CartPrices,
+    written: &Written,
+) -> ApiResult<CartReply<STATUS>> {
     let stored = StoredCart::new(written_document(written)?)?;
     if !prices.apply_to(&stored.cart) {
-        return show_written(call, prices.view, written, success).await;
+        return show_written(call, prices.view, written).await;
     }
 
-    let reply = call.price_written(stored.cart.lines.len(), move |call| show_priced(call, prices, stored, success));
-    Ok(reply.await?.written(written.index, written.replayed))
+    let reply = call.price_written(stored.cart.lines.len(), move |call| show_priced(call, prices, stored));
+    Ok(reply.await?.written(written))
 }

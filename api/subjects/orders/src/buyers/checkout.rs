@@ -7,7 +7,7 @@ use agora_actors::{Consistency, ReadView, extras_of, purchase_of};
 use agora_api_base::{
     access::{identity::read, permissions::OpenTo},
     documents::json_text,
-    endpoint::{Call, Endpoint, odd_answer, written_document},
+    endpoint::{Call, Endpoint, SentBody, odd_answer, written_document},
     request::{
         body::parse,
         check::{Check, check_whole},
@@ -16,8 +16,8 @@ use agora_api_base::{
     },
     response::{
         money::GivenMoney,
-        problem::{ApiResult, Code, FieldError, Problem, Success, WasApplied},
-        reply::Reply,
+        problem::{ApiResult, Code, FieldError, Problem, WasApplied},
+        typed::Created,
     },
     shared::{
         approvals::approval_rules,
@@ -60,10 +60,8 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::OrdersWrite)
             .open_to(OpenTo::AlsoCartToken)
             .about("Orders the contents of a cart and closes it. A guest also gets the token of the order.")
-            .body::<CartCheckout>()
             .body_also::<BillingField>()
-            .may_fail_with(&[Code::ConsentRequired])
-            .creates::<CartOrderView>(),
+            .may_fail_with(&[Code::ConsentRequired]),
     ]
 }
 
@@ -157,9 +155,9 @@ fn with_address_errors(call: &Call, body: &[u8], problem: Box<Problem>) -> Box<P
     }
 }
 
-async fn check_out(mut call: Call) -> ApiResult<Reply> {
-    let sent = call.body().await?;
-    let (bytes, billing) = take_billing(sent.clone()).map_err(|problem| with_address_errors(&call, &sent, problem))?;
+async fn check_out(call: Call, sent: SentBody<CartCheckout>) -> ApiResult<Created<CartOrderView<'static>>> {
+    let sent = sent.bytes();
+    let (bytes, billing) = take_billing(sent.clone()).map_err(|problem| with_address_errors(&call, sent, problem))?;
     let mut given = parse::<CartCheckout>(&bytes)?;
     let accepted_terms = given.accepted_terms.take();
     let fields = given.fields.take().unwrap_or_default();
@@ -214,8 +212,8 @@ async fn check_out(mut call: Call) -> ApiResult<Reply> {
     let order_token = has_token.then(|| call.api.tokens.orders.token(order.id.0));
     let body =
         CartOrderView { order: OrderView::for_buyer(order, &call.language).numbered(&call.api.shop), order_token };
-    let reply = Reply::json(Success::Created, &body).at(format!("{ORDERS}/{}", order.id.number()));
-    Ok(reply.version(order.version()).written(written.index, written.replayed))
+    let reply = Created::new(&body).at(format!("{ORDERS}/{}", order.id.number()));
+    Ok(reply.version(order.version()).written(&written))
 }
 
 /// Combines the request with the cart, and checks the result. Also returns the guest whose account

@@ -2,12 +2,12 @@
 
 use agora_api_base::{
     access::{auth::Access, permissions::OpenTo},
-    endpoint::{Call, Endpoint},
-    request::{body::parse, check::Check, headers::Reading, inputs::GivenId},
+    endpoint::{Call, Endpoint, SentBody},
+    request::{check::Check, headers::Reading, inputs::GivenId},
     response::{
         money::MoneyView,
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
+        typed::Json,
     },
 };
 use agora_domain::{
@@ -29,9 +29,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .open_to(OpenTo::Customers)
             .requires(Access::Visitor)
             .about("Returns the own fields that a line of a SKU has, and the surcharge for some values.")
-            .body::<LineQuoteRequest>()
-            .may_fail_with(&[Code::NotFound])
-            .returns::<LineQuote>(),
+            .may_fail_with(&[Code::NotFound]),
     ]
 }
 
@@ -51,9 +49,9 @@ struct LineQuote {
     surcharge: MoneyView,
 }
 
-async fn quote(mut call: Call) -> ApiResult<Reply> {
+async fn quote(call: Call, sent: ApiResult<SentBody<LineQuoteRequest>>) -> ApiResult<Json<LineQuote>> {
     call.api.limits.count_page_view(call.network.filter(|_| call.caller.is_buyer()))?;
-    let given = parse::<LineQuoteRequest>(&call.body().await?)?;
+    let given = sent?.parse()?;
     let mut check = Check::default();
     let sku_id = check.read("/sku_id", given.sku_id);
     let sku_id = check.done(sku_id)?;
@@ -69,5 +67,5 @@ async fn quote(mut call: Call) -> ApiResult<Reply> {
     let rules = call.api.shop.rules()?;
     let (asked_fields, entries) = view.line_entries(&rules, &sku, &values, for_visitor)?;
     let surcharge = Money::new(surcharge_of(&entries), sku.terms.price.currency).into();
-    Ok(Reply::json(Success::Ok, &LineQuote { asked_fields, surcharge }).read(view.index(), view.staleness()))
+    Ok(Json::new(&LineQuote { asked_fields, surcharge }).read(&view))
 }

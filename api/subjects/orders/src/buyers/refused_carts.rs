@@ -12,8 +12,8 @@ use agora_api_base::{
     request::headers::Reading,
     response::{
         money::MoneyView,
-        problem::{ApiResult, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Problem},
+        typed::Json,
     },
     state::ApiState,
 };
@@ -45,8 +45,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about(
                 "Lists the open carts that the shop's limits refuse, among the latest 500 carts of seven days. \
                  After 5,000 lines, it skips carts with more than ten.",
-            )
-            .returns::<RefusedCarts>(),
+            ),
     ]
 }
 
@@ -75,14 +74,14 @@ struct RefusedCartLine {
     quantity: u32,
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
+async fn read(call: Call) -> ApiResult<Json<RefusedCarts>> {
     let view = call.view(Reading::One).await?;
     let index = view.index();
     let staleness = view.staleness();
 
     let api = call.api.clone();
     let carts = call.api.shop.run_blocking(move || refused_carts(&api, &view)).await.map_err(Problem::storage)??;
-    Ok(Reply::json(Success::Ok, &RefusedCarts { data: carts }).read(index, staleness))
+    Ok(Json::new(&RefusedCarts { data: carts }).read_at(index, staleness))
 }
 
 fn refused_carts(api: &ApiState, view: &ReadView) -> ApiResult<Vec<RefusedCart>> {

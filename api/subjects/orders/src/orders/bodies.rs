@@ -6,7 +6,7 @@ use agora_api_base::{
     shared::postal_address::AddressBody,
 };
 use agora_domain::{
-    Command, OrderId, ShippingDetails,
+    Command, ErrorText, OrderId, ShippingDetails,
     command::TEXT_CHARS_MAX,
     order::{Instalment, OrderAction, OrderCorrection, PaymentMethod, PaymentRequest, Provider, StaffOrderAction},
 };
@@ -86,15 +86,13 @@ impl Payment {
             }
             Some(PaymentMethod::CashOnDelivery) => action(OrderAction::PayOnDelivery { expected_total }),
             Some(method @ (PaymentMethod::BankTransfer | PaymentMethod::Manual(_))) => {
-                let name = method.as_str();
-                let message = format_args!("must not be {name}: staff confirm a transfer with /confirm-payment");
-                check.wrong(format_args!("/provider"), "INVALID", message);
+                let message = ErrorText::new("must not be {name}: staff confirm a transfer with /confirm-payment");
+                check.wrong("/provider", "INVALID", message.with("name", method.as_str()));
                 None
             }
             Some(method) => {
-                let name = method.as_str();
-                let message = format_args!("must not be {name}: begin such a payment with POST /payments");
-                check.wrong(format_args!("/provider"), "INVALID", message);
+                let message = ErrorText::new("must not be {name}: begin such a payment with POST /payments");
+                check.wrong("/provider", "INVALID", message.with("name", method.as_str()));
                 None
             }
             None => None,

@@ -13,7 +13,7 @@ use agora_api_base::{
     response::problem::ApiResult,
 };
 use agora_domain::{
-    Currency,
+    Currency, ErrorText,
     command::COUPONS_MAX,
     content::ConsentMode,
     money::AMOUNT_MINOR_MAX,
@@ -90,16 +90,12 @@ impl CheckoutPatch {
         let (mut check, mut changes) = (Check::default(), FieldChanges::default());
         if let Some(Some(methods)) = &self.payment_methods.0 {
             if methods.contains(&PaymentMethod::GiftCard) {
-                let message = format_args!("must not have gift_card: every card with a balance is accepted");
+                let message = "must not have gift_card: every card with a balance is accepted";
                 check.wrong(format_args!("/payment_methods"), "INVALID", message);
             }
             let distinct = PaymentMethod::every().filter(|method| methods.contains(method)).count();
             if distinct == 0 || distinct < methods.len() {
-                check.wrong(
-                    format_args!("/payment_methods"),
-                    "INVALID",
-                    format_args!("must have at least one method, and none twice"),
-                );
+                check.wrong("/payment_methods", "INVALID", "must have at least one method, and none twice");
             }
         }
         changes.set("public_checkout", self.public_checkout.0);
@@ -147,7 +143,7 @@ fn cash_limits(check: &mut Check, given: BTreeMap<String, Option<AmountLimit>>) 
 fn countries(check: &mut Check, mut codes: Vec<String>) -> Vec<String> {
     check_count(check, "/countries", codes.len());
     for (row, _) in codes.iter().enumerate().take(CODES_MAX).filter(|(_, code)| !is_known_country(code)) {
-        check.wrong(format_args!("/countries/{row}"), "INVALID", format_args!("must be a country code such as CN"));
+        check.wrong(format_args!("/countries/{row}"), "INVALID", "must be a country code such as CN");
     }
     codes.sort_unstable();
     codes.dedup();
@@ -156,7 +152,9 @@ fn countries(check: &mut Check, mut codes: Vec<String>) -> Vec<String> {
 
 fn check_count(check: &mut Check, at: &str, count: usize) {
     if count > CODES_MAX {
-        let message = format_args!("has {count} items, and no list may have more than {CODES_MAX}");
-        check.wrong(format_args!("{at}"), "TOO_MANY", message);
+        let message = ErrorText::new("has {count} items, and no list may have more than {max}")
+            .with("count", count)
+            .with("max", CODES_MAX);
+        check.wrong(at, "TOO_MANY", message);
     }
 }

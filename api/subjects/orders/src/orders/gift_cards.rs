@@ -2,20 +2,20 @@
 
 use agora_api_base::{
     access::{auth::Access, permissions::OpenTo},
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, JsonBody},
     request::headers::Reading,
     response::{
-        problem::{ApiResult, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Problem},
+        typed::Json,
     },
-    shared::gift_codes::{GiftCardBalance, GiftCardCode, card_in_body, revealed_code},
+    shared::gift_codes::{GiftCardBalance, GiftCardCode, card_of_code, revealed_code},
 };
 use agora_domain::{Command, OrderId, id::PrefixedId, order::OrderAction, people::Permission};
 use http::Method;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::{replies::show_written, views::OrderView};
+use super::{replies::shown, views::OrderView};
 
 const PATH: &str = "/api/v2/orders/{order_no}/gift-cards";
 
@@ -24,24 +24,24 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::write(Method::POST, PATH, "payOrderWithGiftCard", pay)
             .needs(Permission::OrdersWrite)
             .open_to(OpenTo::AlsoPayToken)
-            .about("Pays as much as a gift card allows. Another card or any method pays the remaining `amount_due`.")
-            .body::<GiftCardCode>()
-            .returns::<OrderView>(),
+            .about("Pays as much as a gift card allows. Another card or any method pays the remaining `amount_due`."),
         Endpoint::get(PATH, Access::Shop, "listOrderGiftCards", list)
             .needs(Permission::OrdersRead)
             .open_to(OpenTo::AlsoOrderToken)
-            .about("Lists the gift cards that an order has sold, or was refunded to.")
-            .returns::<OrderGiftCards>(),
+            .about("Lists the gift cards that an order has sold, or was refunded to."),
     ]
 }
 
-async fn pay(mut call: Call) -> ApiResult<Reply> {
-    let order = call.order_in_path()?;
-    let card = card_in_body(&mut call, Some(order)).await?.1.id;
+async fn pay(
+    call: Call,
+    order: OrderId,
+    JsonBody(given): JsonBody<GiftCardCode>,
+) -> ApiResult<Json<OrderView<'static>>> {
+    let card = card_of_code(&call, given, Some(order)).await?.1.id;
     call.check_order(order).await?;
 
     let written = call.write(Command::OrderAction { order, action: OrderAction::PayByCard(card) }).await?;
-    show_written(&call, Success::Ok, &written)
+    shown(&call, &written)
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -50,8 +50,7 @@ struct OrderGiftCards {
     data: Vec<GiftCardBalance>,
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
-    let order = call.order_in_path()?;
+async fn list(call: Call, order: OrderId) -> ApiResult<Json<OrderGiftCards>> {
     call.check_order(order).await?;
     let view = call.view(Reading::One).await?;
     view.order(order)?.ok_or_else(|| Problem::not_found(OrderId::KIND, order.number()))?;
@@ -65,5 +64,5 @@ async fn list(call: Call) -> ApiResult<Reply> {
         }
         data.push(shown);
     }
-    Ok(Reply::json(Success::Ok, &OrderGiftCards { data }).read(view.index(), view.staleness()))
+    Ok(Json::new(&OrderGiftCards { data }).read(&view))
 }

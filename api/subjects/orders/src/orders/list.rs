@@ -14,9 +14,9 @@ use agora_api_base::{
     request::{as_of::log_time, cursor::Cursor, headers::Reading, parameters, query::Query},
     response::{
         page::{CountedPageView, PageView, is_counted},
-        problem::{ApiResult, Code, FieldError, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, FieldError, Problem},
         time::{ShopZone, Time},
+        typed::Json,
     },
     shared::settings::settings_in,
 };
@@ -307,7 +307,7 @@ fn for_guest(query: &OrderQuery, (account, end): (AccountId, u128)) -> OrderQuer
     OrderQuery { account: Some(account), ids: query.ids.start..query.ids.end.min(end), ..query.clone() }
 }
 
-pub async fn list(call: Call) -> ApiResult<Reply> {
+pub async fn list(call: Call) -> ApiResult<Json<CountedPageView<OrderView<'static>>>> {
     let query = call.query()?;
     let (limit, is_counted, expands_customer) = (query.limit()?, is_counted(&query)?, expands_customer(&call, &query)?);
     // The settings are only needed for dates, but the rows also decide how fresh the list is.
@@ -386,5 +386,5 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
     let page =
         PageView { data, has_more: found.next.is_some(), next_cursor: found.next.map(seal), as_of_index: found.index };
     let body = PolledPage { page: CountedPageView { page, count }, position };
-    Ok(Reply::json(Success::Ok, &body).read(found.index, staleness))
+    Ok(Json::unchecked(Json::new(&body).into()).read_at(found.index, staleness))
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use agora_actors::{QuoteOptions, ReadView};
 use agora_api_base::{
     access::{auth::Access, order_tokens::order_token, tokens::pay_token_is_valid},
-    endpoint::{Call, Endpoint, odd_answer},
+    endpoint::{Call, Endpoint, SentBody, odd_answer},
     request::{
         body::parse,
         check::Check,
@@ -13,9 +13,9 @@ use agora_api_base::{
         inputs::{GivenId, Label, Ranged},
     },
     response::{
-        problem::{ApiResult, Code, FieldError, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, FieldError, Problem},
         time::Time,
+        typed::{Created, Json},
     },
     shared::{
         approvals::approval_rules,
@@ -28,7 +28,7 @@ use agora_api_base::{
     },
 };
 use agora_domain::{
-    Answer, Command, Money, Order, OrderId, SkuId, Uid,
+    Answer, Command, ErrorText, Money, Order, OrderId, SkuId, Uid,
     command::NAME_CHARS_MAX,
     id::PrefixedId,
     money::AMOUNT_MINOR_MAX,
@@ -44,7 +44,7 @@ use serde::{Deserialize, Serialize};
 use super::{
     checkout_settings::TimeToPay,
     hidden_codes::{codes_of, has_hidden_code},
-    replies::{ORDERS, show_written},
+    replies::{ORDERS, shown},
     views::OrderView,
 };
 
@@ -53,25 +53,19 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::write(Method::POST, "/api/v2/orders/manual", "placeManualOrder", place)
             .needs(Permission::OrdersWrite)
             .about("Places an order with days to pay. Own prices, a discount and an own fee also need `refunds:write`.")
-            .body::<NewManualOrder>()
-            .body_also::<BillingField>()
-            .creates::<OrderView>(),
+            .body_also::<BillingField>(),
         Endpoint::act(Method::POST, "/api/v2/orders/manual/quote", "getManualQuote", quote)
             .needs(Permission::OrdersWrite)
             .requires(Access::Shop)
             .about("Returns what a manual order would cost, and warns if it waives more than you may.")
-            .body::<NewManualOrder>()
-            .body_also::<BillingField>()
-            .returns::<QuoteView>(),
+            .body_also::<BillingField>(),
         Endpoint::get("/api/v2/orders/{order_no}/payment-link", Access::Shop, "getPaymentLink", payment_link)
             .needs(Permission::OrdersWrite)
             .about("Returns the link with which the buyer pays an order in any browser.")
-            .may_fail_with(&[Code::InvalidTransition])
-            .returns::<PaymentLink>(),
+            .may_fail_with(&[Code::InvalidTransition]),
         Endpoint::get("/api/v2/orders/{order_no}/link", Access::Shop, "getOrderLink", order_link)
             .needs(Permission::OrdersWrite)
-            .about("Returns the link that opens an order in any browser, for a buyer who has lost it.")
-            .returns::<LinkToOrder>(),
+            .about("Returns the link that opens an order in any browser, for a buyer who has lost it."),
     ]
 }
 
@@ -137,7 +131,7 @@ struct LinkToOrder {
 
 fn read_prices(check: &mut Check, given: Vec<OwnPriceBody>, items: &[(SkuId, u32)]) -> Vec<(SkuId, i64)> {
     if given.len() > LINES_MAX {
-        check.wrong(format_args!("/unit_prices"), "TOO_MANY", format_args!("must have at most {LINES_MAX} items"));
+        check.wrong("/unit_prices", "TOO_MANY", ErrorText::new("must have at most {max} items").with("max", LINES_MAX));
     }
     let mut prices: Vec<(SkuId, i64)> = Vec::new();
     for (row, price) in given.into_iter().take(LINES_MAX).enumerate() {
@@ -145,7 +139,7 @@ fn read_prices(check: &mut Check, given: Vec<OwnPriceBody>, items: &[(SkuId, u32
         let minor = check.read(format_args!("/unit_prices/{row}/price_minor"), price.price_minor);
         let Some((sku, minor)) = sku.zip(minor) else { continue };
         if items.iter().all(|item| item.0 != sku) || prices.iter().any(|known| known.0 == sku) {
-            let message = format_args!("must be an item of the order that has no other price");
+            let message = "must be an item of the order that has no other price";
             check.wrong(format_args!("/unit_prices/{row}/sku_id"), "INVALID", message);
         }
         prices.push((sku, minor));
@@ -155,7 +149,7 @@ fn read_prices(check: &mut Check, given: Vec<OwnPriceBody>, items: &[(SkuId, u32
 
 fn read_discount(check: &mut Check, given: &OwnDiscountBody) -> Option<ManualDiscount> {
     if given.off_minor.is_some() == given.off_bps.is_some() {
-        check.wrong(format_args!("/discount"), "INVALID", format_args!("must have either an amount or a percentage"));
+        check.wrong("/discount", "INVALID", "must have either an amount or a percentage");
     }
     Some(ManualDiscount {
         off_minor: check.value("/discount/off_minor", given.off_minor),
@@ -178,7 +172,7 @@ fn read(call: &Call, bytes: &[u8]) -> ApiResult<(Purchase, Arc<ManualTerms>, Opt
     let given = parse::<NewManualOrder>(bytes)?;
     let mut order = given.order;
     if given.shipping_fee_minor.is_some() && order.shipping_method_id.is_none() {
-        let message = format_args!("is required for an own shipping fee");
+        let message = "is required for an own shipping fee";
         check.wrong(format_args!("/order/shipping_method_id"), "REQUIRED", message);
     }
     let seller = call.seller(&mut check, "/order", order.agent_id.take())?;
@@ -198,8 +192,8 @@ fn read(call: &Call, bytes: &[u8]) -> ApiResult<(Purchase, Arc<ManualTerms>, Opt
     Ok((purchase, Arc::new(terms), seller))
 }
 
-async fn place(mut call: Call) -> ApiResult<Reply> {
-    let (bytes, billing) = take_billing(call.body().await?)?;
+async fn place(call: Call, sent: SentBody<NewManualOrder<'static>>) -> ApiResult<Created<OrderView<'static>>> {
+    let (bytes, billing) = take_billing(sent.bytes().clone())?;
     let (mut purchase, terms, seller) = read(&call, &bytes)?;
     if purchase.account.is_none() {
         return Err(Problem::invalid(FieldError::body("/order/user_id", "REQUIRED", "is required")));
@@ -211,11 +205,11 @@ async fn place(mut call: Call) -> ApiResult<Reply> {
     }
     let written = call.write(billed(&call.api, Command::Purchase(request).extended(&extras), billing)).await?;
     let Answer::Order { order, .. } = &written.answer else { return Err(odd_answer(&written)) };
-    Ok(show_written(&call, Success::Created, &written)?.at(format!("{ORDERS}/{}", order.id.number())))
+    Ok(shown(&call, &written)?.at(format!("{ORDERS}/{}", order.id.number())))
 }
 
-async fn quote(mut call: Call) -> ApiResult<Reply> {
-    let (bytes, billing) = take_quoted_billing(call.body().await?)?;
+async fn quote(call: Call, sent: SentBody<NewManualOrder<'static>>) -> ApiResult<Json<QuoteView<'static>>> {
+    let (bytes, billing) = take_quoted_billing(sent.bytes().clone())?;
     let (purchase, terms, _) = read(&call, &bytes)?;
     call.check_guesses(&purchase.coupon_codes).await?;
     let taxed_by = taxed_by(&call, billing).await;
@@ -227,27 +221,25 @@ async fn quote(mut call: Call) -> ApiResult<Reply> {
     let mut quote = quote.map_err(|rejection| Box::new(Problem::from(&rejection)))?;
     let waived = Money::new(quote.priced.waived_minor, quote.priced.bill.currency);
     quote.exceeded.extend(approval_rules(&call, &view)?.check_waived(waived).err());
-    Ok(Reply::json(Success::Ok, &QuoteView::of(&quote, view.index())).read(view.index(), view.staleness()))
+    Ok(Json::new(&QuoteView::of(&quote, view.index())).read(&view))
 }
 
-async fn payment_link(call: Call) -> ApiResult<Reply> {
-    let id = call.order_in_path()?;
+async fn payment_link(call: Call, id: OrderId) -> ApiResult<Json<PaymentLink>> {
     let view = call.view(Reading::One).await?;
     let order = view.order(id)?.ok_or_else(|| Problem::not_found(OrderId::KIND, id.number()))?;
     let until_ms =
         order.pay_until_ms().ok_or_else(|| Problem::new(Code::InvalidTransition, "the order waits for no payment"))?;
 
     let url = url_for_staff(&call, &view, &order)?;
-    Ok(Reply::json(Success::Ok, &PaymentLink { url, pay_by: Time(until_ms) }).read(view.index(), view.staleness()))
+    Ok(Json::new(&PaymentLink { url, pay_by: Time(until_ms) }).read(&view))
 }
 
-async fn order_link(call: Call) -> ApiResult<Reply> {
-    let id = call.order_in_path()?;
+async fn order_link(call: Call, id: OrderId) -> ApiResult<Json<LinkToOrder>> {
     let view = call.view(Reading::One).await?;
     let order = view.order(id)?.ok_or_else(|| Problem::not_found(OrderId::KIND, id.number()))?;
 
     let url = url_for_staff(&call, &view, &order)?;
-    Ok(Reply::json(Success::Ok, &LinkToOrder { url }).read(view.index(), view.staleness()))
+    Ok(Json::new(&LinkToOrder { url }).read(&view))
 }
 
 /// With the order's token, staff could act as the buyer and read gift codes. With either token, they could read hidden codes.

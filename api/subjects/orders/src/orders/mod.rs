@@ -36,10 +36,9 @@ use agora_api_base::{
         parameters,
     },
     response::{
-        page::CountedPageView,
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
         schema::{about, filled_text, id, of, one_of},
+        typed::Json,
     },
     shared::buyers::language::buyer_language,
 };
@@ -66,13 +65,11 @@ pub fn endpoints() -> Vec<Endpoint> {
             .reads(LIST_PARAMETERS)
             .describes(order_parameter)
             .packed()
-            .returns::<CountedPageView<OrderView>>()
             .returns_also::<PollPosition>(),
         Endpoint::get("/api/v2/me/orders", Access::Customer, "listMyOrders", list)
             .about("Lists the customer's orders, by default the newest first.")
             .reads(LIST_PARAMETERS)
             .describes(order_parameter)
-            .returns::<CountedPageView<OrderView>>()
             .returns_also::<PollPosition>(),
         Endpoint::get("/api/v2/orders/export", Access::Shop, "exportOrders", export_orders)
             .needs(Permission::OrdersRead)
@@ -88,15 +85,13 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Returns an order by its number or id.")
             .reads(&["expand", "actors", "as_of"])
             .shows_past(read_past)
-            .describes(order_parameter)
-            .returns::<OrderView>(),
+            .describes(order_parameter),
         Endpoint::get("/api/v2/orders/by-idempotency-key/{key}", Access::Shop, "getOrderByKey", by_key)
             .needs(Permission::OrdersRead)
             .open_to(OpenTo::Customers)
             .for_one_account()
             .about("Returns the order that was placed under an idempotency key, or the rejection of the request.")
-            .describes(order_parameter)
-            .returns::<OrderView>(),
+            .describes(order_parameter),
     ];
     reads
         .into_iter()
@@ -142,21 +137,21 @@ struct OrderExtras {
     has_actors: bool,
 }
 
-fn show(call: &Call, order: &Order, rows: &ReadView, extras: OrderExtras) -> ApiResult<Reply> {
+fn show(call: &Call, order: &Order, rows: &ReadView, extras: OrderExtras) -> ApiResult<Json<OrderView<'static>>> {
     let translated = call.translated_order(rows, order)?;
     let order = translated.as_ref().unwrap_or(order);
     let instructions = payment_instructions(call, order, rows)?;
     // The customer's name, translations and instructions change without a new version of the order.
     let is_versioned = !extras.has_customer && translated.is_none() && instructions.is_none();
     if is_versioned && headers::has_already(&call.headers, order.version()) {
-        return Ok(Reply::not_modified(order.version()));
+        return Ok(Json::not_modified(order.version()));
     }
     WatchedClient::new(&call.api, call.caller.principal).count_buyer_of_old_order(order);
     let mut body = described(call, order, rows, extras)?;
     body.add_email(order, rows, call.caller)?;
     body.payment_instructions = instructions;
     body.add_carrier(order, &*call.api.shop.rules()?, call.caller);
-    Ok(Reply::json(Success::Ok, &body).version(order.version()))
+    Ok(Json::new(&body).version(order.version()))
 }
 
 fn payment_instructions(call: &Call, order: &Order, rows: &ReadView) -> ApiResult<Option<String>> {
@@ -190,12 +185,12 @@ fn requested_extras(call: &Call) -> ApiResult<OrderExtras> {
     Ok(OrderExtras { has_customer, has_actors })
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
-    let (id, extras) = (call.order_in_path()?, requested_extras(&call)?);
+async fn read(call: Call, id: OrderId) -> ApiResult<Json<OrderView<'static>>> {
+    let extras = requested_extras(&call)?;
     let view = call.view(Reading::One).await?;
     let order = view.order(id)?;
     let order = call.own_order(order).ok_or_else(|| Problem::not_found(OrderId::KIND, id.number()))?;
-    Ok(show(&call, &order, &view, extras)?.read(view.index(), view.staleness()))
+    Ok(show(&call, &order, &view, extras)?.read(&view))
 }
 
 /// Omits the e-mail address and the carrier, because the order does not contain them.
@@ -206,7 +201,7 @@ fn read_past(call: &Call, past: &mut ShopPast<'_>) -> ApiResult<Value> {
     Ok(json!(described(call, &order, rows, extras)?))
 }
 
-async fn by_key(call: Call) -> ApiResult<Reply> {
+async fn by_key(call: Call) -> ApiResult<Json<OrderView<'static>>> {
     let hash = key_hash(call.principal(), Method::POST.as_str(), ORDERS, call.param("key"));
     let view = call.view(Reading::One).await?;
     let shown = || call.param("key").chars().take(80).collect::<String>();
@@ -224,7 +219,7 @@ async fn by_key(call: Call) -> ApiResult<Reply> {
         Answer::Order { order, .. } => {
             let now = view.order(order.id)?.unwrap_or(*order);
             let now = call.own_order(Some(now)).ok_or_else(unknown)?;
-            Ok(show(&call, &now, &view, OrderExtras::default())?.read(view.index(), view.staleness()))
+            Ok(show(&call, &now, &view, OrderExtras::default())?.read(&view))
         }
         Answer::Refused(rejection) => Err(Problem::rejected(&rejection, row.index, row.trace, true)),
         _ => Err(unknown()),

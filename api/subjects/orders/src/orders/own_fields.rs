@@ -4,14 +4,12 @@ use agora_actors::Consistency;
 use agora_api_base::{
     access::identity,
     documents::json_text,
-    endpoint::{Call, Endpoint},
-    request::{as_sent::SentRequest, body::parse, check::Check, inputs::Ranged},
-    response::{
-        problem::{ApiResult, Success},
-        reply::Reply,
-    },
+    endpoint::{Call, Endpoint, JsonBody},
+    request::{as_sent::SentRequest, check::Check, inputs::Ranged},
+    response::{problem::ApiResult, typed::Json},
 };
 use agora_domain::{
+    OrderId,
     fields::{FieldCorrection, FieldEntry, FieldOwner, FieldValues, GivenValues},
     order::{LINES_MAX, StaffOrderAction},
     people::Permission,
@@ -20,14 +18,12 @@ use http::Method;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::{replies::show_written, staff_bodies::staff_command, views::OrderView};
+use super::{replies::shown, staff_bodies::staff_command, views::OrderView};
 
 pub fn endpoint() -> Endpoint {
     Endpoint::write(Method::POST, "/api/v2/orders/{order_no}/fields", "setOrderFields", correct)
         .needs(Permission::OrdersWrite)
         .about("Changes the values of own fields of an order or of one line, in any status. No price changes.")
-        .body::<OrderFieldsChange>()
-        .returns::<OrderView>()
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -42,9 +38,11 @@ struct OrderFieldsChange {
     waive_surcharge: bool,
 }
 
-async fn correct(mut call: Call) -> ApiResult<Reply> {
-    let order = call.order_in_path()?;
-    let given = parse::<OrderFieldsChange>(&call.body().await?)?;
+async fn correct(
+    call: Call,
+    order: OrderId,
+    JsonBody(given): JsonBody<OrderFieldsChange>,
+) -> ApiResult<Json<OrderView<'static>>> {
     let mut check = Check::default();
     let line_id: Option<u32> = check.value("/line_id", given.line_id);
 
@@ -53,7 +51,7 @@ async fn correct(mut call: Call) -> ApiResult<Reply> {
     let content = json_text(&(order.number(), line_id, &given.fields.0, waives_surcharge));
     let sent = SentRequest::of_content(&call, &view, content.as_bytes())?;
     if let Some(written) = sent.answer()? {
-        return show_written(&call, Success::Ok, &written);
+        return shown(&call, &written);
     }
 
     let fields = view.own_fields()?;
@@ -65,5 +63,5 @@ async fn correct(mut call: Call) -> ApiResult<Reply> {
     let correction = check.done(Some(FieldCorrection { line_id, set, removed_keys, waives_surcharge }))?;
 
     let command = staff_command(order, StaffOrderAction::CorrectFields(Box::new(correction)));
-    show_written(&call, Success::Ok, &call.write_under(sent.key, command).await?)
+    shown(&call, &call.write_under(sent.key, command).await?)
 }

@@ -5,13 +5,13 @@ use std::borrow::Cow;
 use agora_actors::{Consistency, Written};
 use agora_api_base::{
     access::{identity, permissions::OpenTo},
-    endpoint::{Call, Endpoint, odd_answer},
+    endpoint::{Call, Endpoint, JsonBody, SentBody, odd_answer},
     request::{body::parse, check::Check},
     response::{
         money::GivenMoney,
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
         schema::{about, id},
+        typed::{Created, Json},
     },
     shared::{
         billing::{BillingField, billed, take_billing},
@@ -22,7 +22,7 @@ use agora_api_base::{
     },
 };
 use agora_domain::{
-    Answer, Command, ItemAnswer, Order,
+    Answer, Command, ErrorText, ItemAnswer, Order, OrderId,
     command::{BATCH_ORDERS_MAX, CODE_CHARS_MAX},
     document::{DocumentBody, DocumentId, TERMS_LEVEL},
     fields::FieldValues,
@@ -32,14 +32,14 @@ use agora_domain::{
     purchase::{NamedAgent, OrderAddition, OrderEdit, PurchaseExtras, PurchaseRequest},
     stock::Reservation,
 };
-use http::Method;
+use http::{Method, StatusCode};
 use schemars::{JsonSchema, Schema};
 use serde::Deserialize;
 
 use super::{
     hidden_codes::{check_destination, codes_of},
     manual::check_may_set,
-    replies::{ORDERS, show_written},
+    replies::{ORDERS, shown},
     views::{BatchItemView, BatchView, OrderView},
 };
 
@@ -50,26 +50,20 @@ pub fn endpoints() -> Vec<Endpoint> {
             .open_to(OpenTo::Customers)
             .for_one_account()
             .about("Places an order and reserves its stock. A rejection lists every SKU without enough stock.")
-            .body::<NewOrder>()
             .body_also::<BillingField>()
-            .may_fail_with(&[Code::ConsentRequired])
-            .creates::<OrderView>(),
+            .may_fail_with(&[Code::ConsentRequired]),
         Endpoint::write(Method::POST, "/api/v2/orders/batch", "placeOrders", place_many)
             .needs(Permission::OrdersWrite)
             .for_one_account()
-            .about("Places up to 100 orders under one idempotency key. Each is accepted or rejected independently.")
-            .body::<NewOrders>()
-            .returns::<BatchView>(),
+            .about("Places up to 100 orders under one idempotency key. Each is accepted or rejected independently."),
         Endpoint::write(Method::POST, "/api/v2/orders/{order_no}/lines:edit", "editOrder", edit)
             .needs(Permission::OrdersWrite)
-            .about("Replaces the items of an unpaid order. It keeps its terms, and added units have today's price.")
-            .body::<EditBody>()
-            .returns::<OrderView>(),
+            .about("Replaces the items of an unpaid order. It keeps its terms, and added units have today's price."),
         Endpoint::write(Method::POST, "/api/v2/orders/{order_no}/lines:add", "addToOrder", add)
             .needs(Permission::OrdersWrite)
-            .about("Adds items to a paid or confirmed order before its shipment, as a linked order for the difference.")
-            .body::<AdditionBody>()
-            .creates::<OrderView>(),
+            .about(
+                "Adds items to a paid or confirmed order before its shipment, as a linked order for the difference.",
+            ),
     ]
 }
 
@@ -126,8 +120,8 @@ struct AdditionBody {
     expected_total: Option<GivenMoney>,
 }
 
-async fn place(mut call: Call) -> ApiResult<Reply> {
-    let (body, billing) = take_billing(call.body().await?)?;
+async fn place(call: Call, sent: SentBody<NewOrder<'static>>) -> ApiResult<Created<OrderView<'static>>> {
+    let (body, billing) = take_billing(sent.bytes().clone())?;
     let mut check = Check::default();
     let NewOrder(mut given) = parse(&body)?;
     let reservation = given.reservation_id.take();
@@ -160,20 +154,18 @@ async fn place(mut call: Call) -> ApiResult<Reply> {
     }
     let written = call.write_unboxed(billed(&call.api, command, billing)).await?;
     let Answer::Order { order, .. } = &written.answer else { return Err(odd_answer(&written)) };
-    let reply = show_written(&call, Success::Created, &written)?;
+    let reply = shown(&call, &written)?;
     Ok(reply.at(format!("{ORDERS}/{}", order.id.0)))
 }
 
-async fn place_many(mut call: Call) -> ApiResult<Reply> {
-    let body = call.body().await?;
-    let NewOrders { orders } = parse(&body)?;
+async fn place_many(mut call: Call, sent: SentBody<NewOrders<'static>>) -> ApiResult<Json<BatchView<'static>>> {
+    let NewOrders { orders } = parse(sent.bytes())?;
     let mut check = Check::default();
     if !(1..=BATCH_ORDERS_MAX).contains(&orders.len()) {
-        check.wrong(
-            format_args!("/orders"),
-            "WRONG_LENGTH",
-            format_args!("must have 1 to {BATCH_ORDERS_MAX} orders, has {}", orders.len()),
-        );
+        let message = ErrorText::new("must have 1 to {max} orders, has {count}")
+            .with("max", BATCH_ORDERS_MAX)
+            .with("count", orders.len());
+        check.wrong("/orders", "WRONG_LENGTH", message);
         return Ok(check.done(None)?);
     }
     let (mut purchases, mut sellers) = (Vec::with_capacity(orders.len()), Vec::with_capacity(orders.len()));
@@ -199,27 +191,23 @@ async fn place_many(mut call: Call) -> ApiResult<Reply> {
     let command = command.extended(&extras);
     let written = call.write(command).await?;
     let Answer::Orders(items) = &written.answer else { return Err(odd_answer(&written)) };
-    let reply = batch(&call, items, &written);
-    Ok(reply.written(written.index, written.replayed))
+    Ok(batch(&call, items, &written).written(&written))
 }
 
-fn batch(call: &Call, items: &[ItemAnswer], written: &Written) -> Reply {
+fn batch(call: &Call, items: &[ItemAnswer], written: &Written) -> Json<BatchView<'static>> {
     let problems: Vec<Option<Problem>> = items.iter().map(|item| item.as_ref().err().map(Problem::from)).collect();
     let results = items.iter().zip(&problems).map(|(item, problem)| BatchItemView {
-        status: problem.as_ref().map_or(Success::Created.status(), |problem| problem.code.status()).as_u16(),
+        status: problem.as_ref().map_or(StatusCode::CREATED, |problem| problem.code.status()).as_u16(),
         order: item
             .as_ref()
             .ok()
             .map(|order| OrderView::new(order, false, written.index, &call.language).numbered(&call.api.shop)),
         problem: problem.as_ref().map(|problem| problem.view(ORDERS, written.trace, &call.language)),
     });
-    Reply::json(Success::Ok, &BatchView { results: results.collect(), log_index: written.index })
+    Json::new(&BatchView { results: results.collect(), log_index: written.index })
 }
 
-async fn edit(mut call: Call) -> ApiResult<Reply> {
-    let order = call.order_in_path()?;
-    let body = call.body().await?;
-    let given = parse::<EditBody>(&body)?;
+async fn edit(call: Call, order: OrderId, JsonBody(given): JsonBody<EditBody>) -> ApiResult<Json<OrderView<'static>>> {
     let mut check = Check::default();
     let (items, values) = check_items(&mut check, format_args!("/items"), &given.items.0, true).unwrap_or_default();
     let extras = [PurchaseExtras::of(FieldValues::new(), values)];
@@ -255,13 +243,14 @@ async fn edit(mut call: Call) -> ApiResult<Reply> {
     let command = if is_upgrading { Command::Purchase(PurchaseRequest::Edit(Box::new(edit))) } else { command(edit) };
     let command = command.extended(&extras);
     let written = call.write_under(key, command).await?;
-    show_written(&call, Success::Ok, &written)
+    shown(&call, &written)
 }
 
-async fn add(mut call: Call) -> ApiResult<Reply> {
-    let order = call.order_in_path()?;
-    let body = call.body().await?;
-    let given = parse::<AdditionBody>(&body)?;
+async fn add(
+    call: Call,
+    order: OrderId,
+    JsonBody(given): JsonBody<AdditionBody>,
+) -> ApiResult<Created<OrderView<'static>>> {
     let mut check = Check::default();
     let (items, values) = check_items(&mut check, format_args!("/items"), &given.items.0, false).unwrap_or_default();
     let extras = [PurchaseExtras::of(FieldValues::new(), values)];
@@ -270,7 +259,7 @@ async fn add(mut call: Call) -> ApiResult<Reply> {
 
     let written = call.write(Command::Purchase(PurchaseRequest::Add(Box::new(addition))).extended(&extras)).await?;
     let Answer::Order { order, .. } = &written.answer else { return Err(odd_answer(&written)) };
-    Ok(show_written(&call, Success::Created, &written)?.at(format!("{ORDERS}/{}", order.id.number())))
+    Ok(shown(&call, &written)?.at(format!("{ORDERS}/{}", order.id.number())))
 }
 
 #[cfg(test)]

@@ -3,11 +3,11 @@
 use std::sync::Arc;
 
 use agora_api_base::{
-    endpoint::{Call, Endpoint},
-    request::{body::parse, check::Check, headers::Reading, inputs::FreeText},
+    endpoint::{Call, Endpoint, SentBody},
+    request::{check::Check, headers::Reading, inputs::FreeText},
     response::{
-        problem::{ApiResult, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Problem},
+        typed::Json,
     },
     shared::{
         items::ITEMS_MAX,
@@ -25,7 +25,7 @@ use http::Method;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::{replies::show_written, views::OrderView};
+use super::{replies::shown, views::OrderView};
 
 pub fn endpoint() -> Endpoint {
     Endpoint::write(Method::POST, "/api/v2/orders/{order_no}/lines:remove", "removeOrderLines", remove)
@@ -35,8 +35,6 @@ pub fn endpoint() -> Endpoint {
              amount due. With `dry_run=true`, only returns the order as it would be.",
         )
         .reads(&["dry_run"])
-        .body::<RemovalBody>()
-        .returns::<OrderView>()
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -57,7 +55,7 @@ impl RemovalBody {
         let mut check = Check::default();
         let (lines, shipping) = (self.lines.unwrap_or_default(), self.shipping == Some(true));
         if lines.is_empty() && !shipping {
-            check.wrong(format_args!("/lines"), "REQUIRED", format_args!("must have a line, unless shipping is true"));
+            check.wrong("/lines", "REQUIRED", "must have a line, unless shipping is true");
         }
         let lines = merged_lines(check_line_units(&mut check, format_args!("/lines"), &lines));
         let reason = check.read("/reason", self.reason.unwrap_or_default());
@@ -65,18 +63,18 @@ impl RemovalBody {
     }
 }
 
-async fn remove(mut call: Call) -> ApiResult<Reply> {
+async fn remove(call: Call, sent: ApiResult<SentBody<RemovalBody>>) -> ApiResult<Json<OrderView<'static>>> {
     let is_dry_run = call.query()?.read("dry_run", "true or false", |text| text.parse().ok())? == Some(true);
     let order = call.order_in_path()?;
-    let removal = parse::<RemovalBody>(&call.body().await?)?.into_removal()?;
+    let removal = sent?.parse()?.into_removal()?;
     if is_dry_run {
         return preview(&call, order, removal).await;
     }
     let action = OrderAction::Correct(OrderCorrection::Remove(removal));
-    show_written(&call, Success::Ok, &call.write(Command::OrderAction { order, action }).await?)
+    shown(&call, &call.write(Command::OrderAction { order, action }).await?)
 }
 
-async fn preview(call: &Call, id: OrderId, removal: Box<Removal>) -> ApiResult<Reply> {
+async fn preview(call: &Call, id: OrderId, removal: Box<Removal>) -> ApiResult<Json<OrderView<'static>>> {
     let view = call.view(Reading::One).await?;
     call.require_level(AUDIT_LEVEL)?;
     let order = view.order(id)?;
@@ -91,5 +89,5 @@ async fn preview(call: &Call, id: OrderId, removal: Box<Removal>) -> ApiResult<R
     let at = At { time_ms: call.api.shop.wall_ms(), index: view.index() };
     events.iter().try_for_each(|event| order.advance(event, at)).map_err(Problem::storage)?;
     let body = OrderView::for_buyer(&order, &call.language).numbered(&call.api.shop).seen_by(&order, call.caller);
-    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+    Ok(Json::new(&body).read(&view))
 }

@@ -6,6 +6,7 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Success},
         reply::Reply,
+        typed::TypedReply,
     },
 };
 use agora_domain::Answer;
@@ -14,10 +15,15 @@ use super::views::OrderView;
 
 pub const ORDERS: &str = "/api/v2/orders";
 
-pub fn show_written(call: &Call, success: Success, written: &Written) -> ApiResult<Reply> {
+/// Responds with the order that a request has written.
+pub fn shown<const STATUS: u16>(call: &Call, written: &Written) -> ApiResult<TypedReply<OrderView<'static>, STATUS>> {
     let Answer::Order { order, no_change } = &written.answer else { return Err(odd_answer(written)) };
     let body = OrderView::new(order, *no_change, written.index, &call.language)
         .numbered(&call.api.shop)
         .seen_by(order, call.caller);
-    Ok(Reply::json(success, &body).version(order.version()).written(written.index, written.replayed))
+    Ok(TypedReply::new(&body).version(order.version()).written(written))
+}
+
+pub fn show_written(call: &Call, success: Success, written: &Written) -> ApiResult<Reply> {
+    Ok(shown::<200>(call, written)?.with_status(success).into())
 }

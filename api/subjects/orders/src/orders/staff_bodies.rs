@@ -8,7 +8,7 @@ use agora_api_base::{
     response::{money::GivenMoney, problem::ApiResult},
 };
 use agora_domain::{
-    Command, OrderId,
+    Command, ErrorText, OrderId,
     order::{
         Instalment, ORDER_TAG_CHARS_MAX, ORDER_TAGS_MAX, OrderAction, OrderCorrection, PaymentMethod, PaymentRequest,
         StaffNote, StaffOrderAction,
@@ -49,9 +49,9 @@ impl PaymentConfirmation {
         let method = check.payment_method(format_args!("/provider"), &self.provider);
         if method.is_some_and(|method| !method.is_manual()) {
             check.wrong(
-                format_args!("/provider"),
+                "/provider",
                 "INVALID",
-                format_args!("must be cash_on_delivery, bank_transfer or manual_N; use /pay or /payments for others"),
+                "must be cash_on_delivery, bank_transfer or manual_N; use /pay or /payments for others",
             );
         }
         let amount = check.value("/amount", self.amount);
@@ -112,7 +112,7 @@ impl NewStaffNote {
         let mut check = Check::default();
         let note = check.read("/text", self.text).map(note);
         if note == Some(None) {
-            check.wrong(format_args!("/text"), "REQUIRED", format_args!("must not be blank"));
+            check.wrong("/text", "REQUIRED", "must not be blank");
         }
         Ok(staff_command(order, StaffOrderAction::Note(check.done(note.flatten())?)))
     }
@@ -130,11 +130,10 @@ impl OrderTags {
     pub fn into_command(self, order: OrderId) -> ApiResult<Command> {
         let mut check = Check::default();
         if self.tags.len() > ORDER_TAGS_MAX {
-            check.wrong(
-                format_args!("/tags"),
-                "TOO_MANY",
-                format_args!("must have at most {ORDER_TAGS_MAX} tags, has {}", self.tags.len()),
-            );
+            let message = ErrorText::new("must have at most {max} tags, has {count}")
+                .with("max", ORDER_TAGS_MAX)
+                .with("count", self.tags.len());
+            check.wrong("/tags", "TOO_MANY", message);
         }
         let mut tags = Vec::new();
         for (row, tag) in self.tags.into_iter().enumerate().take(ORDER_TAGS_MAX) {

@@ -2,17 +2,12 @@
 
 use agora_api_base::{
     access::auth::Access,
-    endpoint::{Call, Endpoint},
-    request::{
-        body::{parse, parse_or_empty},
-        check::Check,
-        headers::Reading,
-        inputs::GivenOrder,
-    },
+    endpoint::{Call, Endpoint, OptionalBody, SentBody},
+    request::{check::Check, headers::Reading, inputs::GivenOrder},
     response::{
         money::MoneyView,
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
+        typed::Json,
     },
 };
 use agora_domain::{
@@ -26,7 +21,7 @@ use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{replies::show_written, views::OrderView};
+use super::{replies::shown, views::OrderView};
 
 /// Maximum number of orders in one request. Each is a transaction of its own.
 const CORRECTED_ORDERS_MAX: usize = 50;
@@ -35,18 +30,13 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/orders/{order_no}/tax-correction", Access::Shop, "previewTaxCorrection", preview)
             .needs(Permission::PaymentsRead)
-            .about("Returns how the shop's present tax policy would change the tax of an order.")
-            .returns::<TaxCorrectionView>(),
+            .about("Returns how the shop's present tax policy would change the tax of an order."),
         Endpoint::write(Method::POST, "/api/v2/orders/{order_no}/correct-tax", "correctOrderTax", correct)
             .needs(Permission::PaymentsWrite)
-            .about("Corrects the tax of a paid order as of today, keeps its total, and replaces its invoice.")
-            .optional_body::<TaxCorrectionBody>()
-            .returns::<OrderView>(),
+            .about("Corrects the tax of a paid order as of today, keeps its total, and replaces its invoice."),
         Endpoint::write(Method::POST, "/api/v2/orders/correct-tax", "correctTaxOfOrders", correct_all)
             .needs(Permission::PaymentsWrite)
-            .about("Corrects the tax of several orders, each by itself and without a refund.")
-            .body::<TaxCorrectionBatch>()
-            .returns::<TaxCorrectionResults>(),
+            .about("Corrects the tax of several orders, each by itself and without a refund."),
     ]
 }
 
@@ -95,8 +85,7 @@ struct TaxCorrectionResults {
     rejected: Vec<String>,
 }
 
-async fn preview(call: Call) -> ApiResult<Reply> {
-    let id = call.order_in_path()?;
+async fn preview(call: Call, id: OrderId) -> ApiResult<Json<TaxCorrectionView>> {
     let view = call.view(Reading::One).await?;
     let order = view.order(id)?.ok_or_else(|| Problem::not_found(OrderId::KIND, id.number()))?;
     let rules = call.api.shop.rules()?;
@@ -118,30 +107,34 @@ async fn preview(call: Call) -> ApiResult<Reply> {
         difference: money(plan.difference_minor),
         refundable: money(plan.refund.map_or(0, |(_, minor)| minor)),
     };
-    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+    Ok(Json::new(&body).read(&view))
 }
 
 fn command(order: OrderId, expected_minor: Option<i64>, refund_by: Option<Box<str>>) -> Command {
     Command::OrderAction { order, action: OrderAction::Correct(OrderCorrection::Tax { expected_minor, refund_by }) }
 }
 
-async fn correct(mut call: Call) -> ApiResult<Reply> {
-    let order = call.order_in_path()?;
-    let given = parse_or_empty::<TaxCorrectionBody>(&call.body().await?)?;
+async fn correct(
+    call: Call,
+    order: OrderId,
+    OptionalBody(given): OptionalBody<TaxCorrectionBody>,
+) -> ApiResult<Json<OrderView<'static>>> {
     let refunds = given.refund == Some(true);
     if refunds && !call.may(Permission::RefundsWrite) {
         return Err(Problem::new(Code::Forbidden, "a refund of tax needs the permission refunds:write"));
     }
 
     let refund_by = refunds.then(|| call.principal().public_name().into_boxed_str());
-    show_written(&call, Success::Ok, &call.write(command(order, given.expected_difference_minor, refund_by)).await?)
+    shown(&call, &call.write(command(order, given.expected_difference_minor, refund_by)).await?)
 }
 
 /// A second correction changes nothing, so a repeated request needs no stored response.
-async fn correct_all(mut call: Call) -> ApiResult<Reply> {
+async fn correct_all(
+    call: Call,
+    sent: ApiResult<SentBody<TaxCorrectionBatch>>,
+) -> ApiResult<Json<TaxCorrectionResults>> {
     call.key_hash()?;
-    let given = parse::<TaxCorrectionBatch>(&call.body().await?)?;
-    let orders = given.checked()?;
+    let orders = sent?.parse()?.checked()?;
 
     let mut results = TaxCorrectionResults::default();
     let mut index = 0;
@@ -155,7 +148,7 @@ async fn correct_all(mut call: Call) -> ApiResult<Reply> {
             Err(problem) => return Err(problem),
         }
     }
-    Ok(Reply::json(Success::Ok, &results).written(index, false))
+    Ok(Json::new(&results).written_at(index, false))
 }
 
 impl TaxCorrectionBatch {

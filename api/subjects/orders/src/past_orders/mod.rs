@@ -8,22 +8,22 @@ use agora_api_base::{
         auth::{Access, Caller},
         misuse::WatchedClient,
     },
-    documents::{self, DocumentView, path_id, remove_fields},
+    documents::{self, DocumentView, remove_fields},
     endpoint::{Call, Endpoint},
     forms::{Form, routes, without_faults},
     request::{cursor::Cursor, headers::Reading, parameters, query::Query},
     response::{
         page::PageView,
-        problem::{ApiResult, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Problem},
         schema::{about, id},
+        typed::Json,
     },
     shared::past_orders::{PastOrderFilter, shown_past_order},
 };
 use agora_domain::{
     AccountId, Document,
     buyers::PastOrder,
-    document::{DocumentBody, hide_secrets},
+    document::{DocumentBody, DocumentId, hide_secrets},
     id::PrefixedId,
     people::Permission,
 };
@@ -46,26 +46,27 @@ pub fn endpoints() -> Vec<Endpoint> {
         routes::create(&FORM, ALL, "recordPastOrder")
             .needs(Permission::CustomersWrite)
             .about("Records an order that another shop has taken. It moves no stock and no money."),
-        Endpoint::get(ALL, Access::Shop, "listPastOrders", list)
+        Endpoint::get(ALL, Access::Shop, "listPastOrders", list::<DocumentView<PastOrder>>)
             .needs(Permission::CustomersRead)
             .about("Lists past orders by their original date, newest first.")
             .reads(&["limit", "cursor", "customer_id", "q"])
-            .describes(parameter)
-            .returns::<PageView<DocumentView<PastOrder>>>(),
-        Endpoint::get(ONE, Access::Shop, "getPastOrder", read)
+            .describes(parameter),
+        Endpoint::get(ONE, Access::Shop, "getPastOrder", read::<DocumentView<PastOrder>>)
             .needs(Permission::CustomersRead)
-            .about("Returns a past order.")
-            .returns::<DocumentView<PastOrder>>(),
+            .about("Returns a past order."),
         documents::delete::<PastOrder>(ONE, "deletePastOrder")
             .needs(Permission::CustomersWrite)
             .about("Deletes a past order. Its number can then be imported again."),
-        Endpoint::get("/api/v2/me/past-orders", Access::Customer, "listMyPastOrders", list)
+        Endpoint::get("/api/v2/me/past-orders", Access::Customer, "listMyPastOrders", list::<MyPastOrder>)
             .about("Lists the customer's past orders by their original date, newest first.")
-            .reads(&["limit", "cursor"])
-            .returns::<PageView<MyPastOrder>>(),
-        Endpoint::get("/api/v2/me/past-orders/{past_order_id}", Access::Customer, "getMyPastOrder", read)
-            .about("Returns one of the customer's past orders.")
-            .returns::<MyPastOrder>(),
+            .reads(&["limit", "cursor"]),
+        Endpoint::get(
+            "/api/v2/me/past-orders/{past_order_id}",
+            Access::Customer,
+            "getMyPastOrder",
+            read::<MyPastOrder>,
+        )
+        .about("Returns one of the customer's past orders."),
         Endpoint::get("/api/v2/exports/past-orders", Access::Shop, "exportPastOrders", async |call: Call| {
             let query = call.query()?;
             let filter = PastOrderFilter::new(call.caller, customer(&query)?, query.search_text()?.as_deref());
@@ -100,7 +101,8 @@ fn view(caller: Caller, document: &Document, order: PastOrder) -> Value {
     view
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
+/// `V` describes what [`view`] shows to the callers of the endpoint.
+async fn list<V>(call: Call) -> ApiResult<Json<PageView<V>>> {
     let query = call.query()?;
     let (limit, customer, text) = (query.limit()?, customer(&query)?, query.search_text()?);
     let name = format!("{} {:?} {text:?}", call.route(), customer.map(|customer| customer.to_string()));
@@ -116,11 +118,10 @@ async fn list(call: Call) -> ApiResult<Reply> {
         next_cursor: found.next.map(seal),
         as_of_index: rows.index(),
     };
-    Ok(Reply::json(Success::Ok, &body).read(rows.index(), rows.staleness()))
+    Ok(Json::unchecked(Json::new(&body).into()).read(&rows))
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
-    let id = path_id::<PastOrder>(&call)?;
+async fn read<V>(call: Call, id: DocumentId<PastOrder>) -> ApiResult<Json<V>> {
     let rows = call.view(Reading::One).await?;
     let document = documents::find(&rows, id)?;
     let order: PastOrder = document.read()?;
@@ -128,5 +129,5 @@ async fn read(call: Call) -> ApiResult<Reply> {
         return Err(Problem::not_found(PastOrder::KIND.name, id.to_string()));
     }
     let body = view(call.caller, &document, shown_past_order(call.caller, order));
-    Ok(Reply::json(Success::Ok, &body).version(document.version).read(rows.index(), rows.staleness()))
+    Ok(Json::unchecked(Json::new(&body).into()).version(document.version).read(&rows))
 }

@@ -124,7 +124,7 @@ async fn run(api: &ApiState) -> ApiResult<()> {
             tokio::time::sleep(CHECK_PAUSE).await;
             let Some(request) = next_step(api, document, &mut hanging).await? else { continue };
             // It is rejected if staff have acted meanwhile.
-            let request = DocumentRequest { if_version: Some(document.version), ..request };
+            let request = request.if_version(document.version);
             api.shop.submit(write_once(api, Command::Document(request)), Instant::now() + TIMEOUT).await?;
         }
     }

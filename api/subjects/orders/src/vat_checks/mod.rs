@@ -5,23 +5,19 @@ pub mod follow_up;
 use agora_actors::Consistency;
 use agora_api_base::{
     access::{auth::Access, identity, permissions::OpenTo},
-    documents::{self, json_text, show_written},
-    endpoint::{Call, Endpoint, written_document},
-    request::{
-        body::{Nothing, parse, parse_or_empty},
-        check::Check,
-        inputs::Label,
-    },
+    documents,
+    endpoint::{Call, Endpoint, JsonBody, NoBody, OptionalBody},
+    request::{check::Check, inputs::Label},
     response::{
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
+        typed::Json,
     },
     shared::vat_checks::ForeignVatId,
 };
 use agora_domain::{
-    Command, OrderId,
+    OrderId,
     buyers::{VatCheck, VatCheckAction, VatResult},
-    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    document::DocumentRequest,
     id::PrefixedId,
     invoices::vat_id,
     people::Permission,
@@ -40,9 +36,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::OrdersWrite)
             .open_to(OpenTo::AlsoCartToken)
             .requires(Access::Shop)
-            .about("Returns whether a VAT id counts as valid for an order now. It may wait five seconds for VIES.")
-            .body::<VatQuestion>()
-            .returns::<VatAnswer>(),
+            .about("Returns whether a VAT id counts as valid for an order now. It may wait five seconds for VIES."),
         documents::list::<VatCheck>(CHECKS, "listVatChecks", |_| Ok(VatCheck::TO_REVIEW))
             .needs(Permission::OrdersRead)
             .about(
@@ -53,17 +47,13 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::OrdersWrite)
             .or_needs(&[Permission::PaymentsWrite])
             .requires(Access::Shop)
-            .about("Asks VIES or HMRC about the VAT id in an order's billing data. It changes no tax.")
-            .optional_body::<OrderVatQuestion>()
-            .returns::<VatAnswer>(),
+            .about("Asks VIES or HMRC about the VAT id in an order's billing data. It changes no tax."),
         Endpoint::write(Method::POST, "/api/v2/orders/{order_no}/vat-check/dismiss", "dismissVatCheck", dismiss)
             .needs(Permission::OrdersWrite)
             .or_needs(&[Permission::PaymentsWrite])
             .about(
                 "Ends the follow-up of an order's VAT id. If the order was taxed, the buyer is told that this stays.",
-            )
-            .optional_body::<Nothing>()
-            .returns::<documents::DocumentView<VatCheck>>(),
+            ),
     ]
 }
 
@@ -93,8 +83,7 @@ struct VatAnswer {
     holder: Option<String>,
 }
 
-async fn check_id(mut call: Call) -> ApiResult<Reply> {
-    let given: VatQuestion = parse(&call.body().await?)?;
+async fn check_id(call: Call, JsonBody(given): JsonBody<VatQuestion>) -> ApiResult<Json<VatAnswer>> {
     let mut check = Check::default();
     let plain = vat_id(&given.vat_id);
     check.require(plain.is_some(), "/vat_id", "must be a VAT id with its country, such as DE123456789");
@@ -104,12 +93,14 @@ async fn check_id(mut call: Call) -> ApiResult<Reply> {
     if let Some(id) = ForeignVatId::new(&call.api, &plain) {
         answer.result = Some(id.current(&call).await?.result);
     }
-    Ok(Reply::json(Success::Ok, &answer))
+    Ok(Json::new(&answer))
 }
 
-async fn check_order(mut call: Call) -> ApiResult<Reply> {
-    let order = call.order_in_path()?;
-    let given: OrderVatQuestion = parse_or_empty(&call.body().await?)?;
+async fn check_order(
+    call: Call,
+    order: OrderId,
+    OptionalBody(given): OptionalBody<OrderVatQuestion>,
+) -> ApiResult<Json<VatAnswer>> {
     let mut check = Check::default();
     let confirmed_by_hand = check.read("/confirmed_by_hand", given.confirmed_by_hand);
     let confirmed_by_hand = check.done(confirmed_by_hand)?;
@@ -122,26 +113,21 @@ async fn check_order(mut call: Call) -> ApiResult<Reply> {
     let found = found.ok_or_else(|| Problem::not_found(OrderId::KIND, order.number()))?;
     drop(view);
 
-    let Some(id) = &found.vat_id else { return Ok(Reply::json(Success::Ok, &VatAnswer::default())) };
+    let Some(id) = &found.vat_id else { return Ok(Json::new(&VatAnswer::default())) };
     let (check, holder) = if confirmed_by_hand.is_some() {
         (VatCheck { result: VatResult::Valid, confirmed_by_hand, ..id.unanswered(&call.api) }, None)
     } else {
         id.ask(&call.api, ForeignVatId::wait_of(&call)).await
     };
     let answer = VatAnswer { result: Some(check.result), holder: holder.filter(|_| call.caller.sees_contacts) };
-    let reply = Reply::json(Success::Ok, &answer);
+    let reply = Json::new(&answer);
 
     let Some(request) = found.record(&call.api, check) else { return Ok(reply) };
-    let written = call.write_once(Command::Document(request)).await?;
-    Ok(reply.written(written.index, written.replayed))
+    let written = call.write_once(request).await?;
+    Ok(reply.written(&written))
 }
 
-async fn dismiss(mut call: Call) -> ApiResult<Reply> {
-    let id = VatCheck::id_of(call.order_in_path()?);
-    let Nothing {} = parse_or_empty(&call.body().await?)?;
-
-    let operation = DocumentOperation::Perform(json_text(&VatCheckAction::Dismiss));
-    let request = DocumentRequest { kind: VatCheck::KIND.number, id: Some(id), if_version: None, operation };
-    let written = call.write(Command::Document(request)).await?;
-    show_written::<VatCheck>(&written, written_document(&written)?, Success::Ok)
+async fn dismiss(call: Call, order: OrderId, _: NoBody) -> ApiResult<Json<documents::DocumentView<VatCheck>>> {
+    let request = DocumentRequest::perform::<VatCheck>(VatCheck::id_of(order), &VatCheckAction::Dismiss);
+    documents::shown(&call.write(request).await?)
 }
