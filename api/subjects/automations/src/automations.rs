@@ -2,20 +2,21 @@
 
 use agora_api_base::{
     access::auth::Access,
-    documents::{self, DocumentView, json_text, path_id, show_written},
-    endpoint::{Call, Endpoint, written_document},
+    documents::{self, DocumentView},
+    endpoint::{Call, Endpoint, SentBody},
     forms::{NewBody, PatchBody, RuleWrite},
+    request::headers::Expected,
     response::{
         page::PageView,
-        problem::{ApiResult, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Problem},
         text::Trace,
+        typed::{Created, Json},
     },
 };
 use agora_domain::{
     Command,
     automations::Automation,
-    document::{DocumentBody, DocumentId, DocumentOperation, ListKey},
+    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
     id::PrefixedId,
     people::Permission,
 };
@@ -36,25 +37,17 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::write(Method::POST, AUTOMATIONS, "createAutomation", create)
             .needs(Permission::OrdersWrite)
-            .about("Creates an automation for later events. The client also needs the permission of each step.")
-            .body::<NewBody<Automation>>()
-            .creates::<DocumentView<Automation>>(),
+            .about("Creates an automation for later events. The client also needs the permission of each step."),
         Endpoint::get(AUTOMATIONS, Access::Shop, "listAutomations", list)
             .needs(Permission::OrdersRead)
             .about("Lists automations, oldest first, each with what keeps it from working.")
-            .reads(&["limit", "cursor"])
-            .returns::<PageView<ListedAutomation>>(),
+            .reads(&["limit", "cursor"]),
         documents::read::<Automation>(AUTOMATION, "getAutomation")
             .needs(Permission::OrdersRead)
             .about("Returns an automation."),
-        Endpoint::write(Method::PATCH, AUTOMATION, "changeAutomation", change)
-            .needs(Permission::OrdersWrite)
-            .about(
-                "Changes an automation. Unless it only pauses it, the client needs its permissions and takes it over.",
-            )
-            .versioned()
-            .body::<PatchBody<Automation>>()
-            .returns::<DocumentView<Automation>>(),
+        Endpoint::write(Method::PATCH, AUTOMATION, "changeAutomation", change).needs(Permission::OrdersWrite).about(
+            "Changes an automation. Unless it only pauses it, the client needs its permissions and takes it over.",
+        ),
         documents::delete::<Automation>(AUTOMATION, "deleteAutomation")
             .needs(Permission::OrdersWrite)
             .about("Deletes an automation. Its runs take no further step, and its holds remain."),
@@ -69,8 +62,8 @@ struct ListedAutomation {
     obstacle: Option<AutomationObstacle>,
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
-    documents::page::<Automation, _>(&call, ListKey::ALL, |view, document| {
+async fn list(call: Call) -> ApiResult<Json<PageView<ListedAutomation>>> {
+    documents::page_of::<Automation, _>(&call, ListKey::ALL, |view, document| {
         let content: Automation = document.read()?;
         let obstacle = obstacle_of(&call.api, view, &content)?;
         Ok(Some(ListedAutomation { automation: DocumentView::with(content, document, document.index), obstacle }))
@@ -79,28 +72,25 @@ async fn list(call: Call) -> ApiResult<Reply> {
 }
 
 /// Returns the content with the client as its manager.
-fn managed(call: &Call, automation: Automation) -> ApiResult<String> {
+fn managed(call: &Call, automation: Automation) -> ApiResult<Automation> {
     check_within(call, &automation)?;
     let lineage = Trace(call.api.lineage().unwrap_or_default()).to_string();
-    Ok(json_text(&Automation { managed_by: call.principal().public_name(), lineage, ..automation }))
+    Ok(Automation { managed_by: call.principal().public_name(), lineage, ..automation })
 }
 
-async fn create(mut call: Call) -> ApiResult<Reply> {
-    let write = RuleWrite::receive(&mut call, None).await?;
-    let command = |write: &RuleWrite| {
-        let content = managed(&call, write.content(&FORM)?)?;
-        write.request::<Automation>(DocumentOperation::Create(content)).map(Command::Document)
-    };
-    let written = write.submit(&call, command).await?;
-
-    let document = written_document(&written)?;
-    let location = format!("{AUTOMATIONS}/{}", DocumentId::<Automation>::from(document.id));
-    Ok(show_written::<Automation>(&written, document, Success::Created)?.at(location))
+async fn create(call: Call, sent: SentBody<NewBody<Automation>>) -> ApiResult<Created<DocumentView<Automation>>> {
+    let write = RuleWrite::new(&call, &sent).await?;
+    let command = |write: &RuleWrite| Ok(DocumentRequest::create(&managed(&call, write.content(&FORM)?)?).into());
+    documents::created(&write.submit(&call, command).await?, AUTOMATIONS)
 }
 
-async fn change(mut call: Call) -> ApiResult<Reply> {
-    let id = path_id::<Automation>(&call)?.uid();
-    let write = RuleWrite::receive(&mut call, Some(id)).await?;
+async fn change(
+    call: Call,
+    id: DocumentId<Automation>,
+    expected: Expected,
+    sent: SentBody<PatchBody<Automation>>,
+) -> ApiResult<Json<DocumentView<Automation>>> {
+    let write = RuleWrite::changing(&call, id.uid(), expected, &sent).await?;
     let command = |write: &RuleWrite| {
         // Anybody who can change orders must be able to stop an automation that does harm.
         if write.given == json!({"status": "PAUSED"}) {
@@ -108,13 +98,10 @@ async fn change(mut call: Call) -> ApiResult<Reply> {
             return write.request::<Automation>(pause).map(Command::Document);
         }
 
-        let mut request = write.patch(&FORM)?;
-        if let DocumentOperation::Put(content) = &mut request.operation {
-            *content = managed(&call, Automation::parse(content).map_err(Problem::storage)?)?;
-        }
-        Ok(Command::Document(request))
+        let request = write.patch(&FORM)?;
+        let DocumentOperation::Put(content) = &request.operation else { return Ok(request.into()) };
+        write.replace_with(&managed(&call, Automation::parse(content).map_err(Problem::storage)?)?)
     };
 
-    let written = write.submit(&call, command).await?;
-    show_written::<Automation>(&written, written_document(&written)?, Success::Ok)
+    documents::shown(&write.submit(&call, command).await?)
 }

@@ -11,12 +11,7 @@ use agora_api_base::{
     kinds::CartReminder,
     long_work::WorkTurn,
     request::headers::Reading,
-    response::{
-        money::MoneyView,
-        page::PageView,
-        problem::{ApiResult, Success},
-        reply::Reply,
-    },
+    response::{money::MoneyView, page::PageView, problem::ApiResult, typed::Json},
     shared::buyers::mail_consent::MailConsent,
 };
 use agora_domain::{Currency, Money, Order, document::ListKey, id::PrefixedId, people::Permission};
@@ -30,11 +25,9 @@ pub fn endpoints() -> Vec<Endpoint> {
     let all = [
         Endpoint::get("/api/v2/cart-reminders", Access::Shop, "listCartReminders", list)
             .about("Lists the reminders of 90 days, newest first, each with the order that it recovered.")
-            .reads(&["limit", "cursor"])
-            .returns::<PageView<ListedCartReminder>>(),
+            .reads(&["limit", "cursor"]),
         Endpoint::get("/api/v2/cart-reminders/totals", Access::Shop, "getCartReminderTotals", totals)
-            .about("Returns the sales that the reminders of 90 days recovered. It counts the latest 100,000.")
-            .returns::<CartReminderTotals>(),
+            .about("Returns the sales that the reminders of 90 days recovered. It counts the latest 100,000."),
         documents::read::<CartReminder>("/api/v2/cart-reminders/{cart_reminder_id}", "getCartReminder")
             .about("Returns the reminder of a cart."),
     ];
@@ -77,8 +70,8 @@ fn kept_money(order: &Order) -> Money {
     Money::new(order.refundable_minor(), order.total.currency)
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
-    documents::sorted_page::<CartReminder, _>(&call, ListKey::ALL, true, |view, document| {
+async fn list(call: Call) -> ApiResult<Json<PageView<ListedCartReminder>>> {
+    documents::sorted_page_of::<CartReminder, _>(&call, ListKey::ALL, true, |view, document| {
         let reminder: CartReminder = document.read()?;
         let order = recovered_order(view, &reminder)?;
         Ok(Some(ListedCartReminder {
@@ -90,12 +83,12 @@ async fn list(call: Call) -> ApiResult<Reply> {
     .await
 }
 
-async fn totals(call: Call) -> ApiResult<Reply> {
+async fn totals(call: Call) -> ApiResult<Json<CartReminderTotals>> {
     let view = call.view(Reading::One).await?;
     WorkTurn::wait(&call.api, None).await?.run(move || add_up(&view)).await?
 }
 
-fn add_up(view: &ReadView) -> ApiResult<Reply> {
+fn add_up(view: &ReadView) -> ApiResult<Json<CartReminderTotals>> {
     let mut totals = CartReminderTotals::default();
     let mut sums = BTreeMap::<Currency, i64>::new();
     for id in view.document_ids::<CartReminder>(ListKey::ALL, None, true).take(COUNTED_MAX) {
@@ -111,5 +104,5 @@ fn add_up(view: &ReadView) -> ApiResult<Reply> {
     }
 
     totals.recovered = sums.into_iter().map(|(currency, minor)| Money::new(minor, currency).into()).collect();
-    Ok(Reply::json(Success::Ok, &totals).read(view.index(), view.staleness()))
+    Ok(Json::new(&totals).read(view))
 }

@@ -2,23 +2,19 @@
 
 use agora_api_base::{
     access::auth::Access,
-    documents::{self, DocumentView, json_text, path_id, show_written},
-    endpoint::{Call, Endpoint, written_document},
-    request::{
-        body::{Nothing, parse_or_empty},
-        headers::Reading,
-        parameters,
-    },
+    documents::{self, DocumentView, path_id},
+    endpoint::{Call, Endpoint, NoBody},
+    request::{headers::Reading, parameters},
     response::{
         page::PageView,
-        problem::{ApiResult, Code, Success},
-        reply::Reply,
+        problem::{ApiResult, Code},
         schema::{about, id},
+        typed::Json,
     },
 };
 use agora_domain::{
     automations::{Automation, AutomationRun, AutomationRunAction},
-    document::{DocumentId, DocumentOperation, ListKey},
+    document::{DocumentId, DocumentRequest, ListKey},
     id::PrefixedId,
     people::Permission,
 };
@@ -38,22 +34,17 @@ pub fn endpoints() -> Vec<Endpoint> {
                 "failed" => Some(parameters::switch("1 selects those that wait for staff.")),
                 "automation_id" => Some(about(id(DocumentId::<Automation>::PREFIX), "Selects by automation.")),
                 _ => None,
-            })
-            .returns::<PageView<ListedAutomationRun>>(),
+            }),
         documents::read::<AutomationRun>("/api/v2/automation-runs/{automation_run_id}", "getAutomationRun")
             .needs(Permission::OrdersRead)
             .about("Returns a run of an automation."),
         Endpoint::write(Method::POST, "/api/v2/automation-runs/{automation_run_id}/retry", "retryAutomationRun", retry)
             .needs(Permission::OrdersWrite)
             .about("Continues a failed run at its next step. The client also needs the automation's permissions.")
-            .optional_body::<Nothing>()
-            .may_fail_with(&[Code::InvalidTransition])
-            .returns::<DocumentView<AutomationRun>>(),
+            .may_fail_with(&[Code::InvalidTransition]),
         Endpoint::write(Method::POST, "/api/v2/automation-runs/{automation_run_id}/stop", "stopAutomationRun", stop)
             .needs(Permission::OrdersWrite)
-            .about("Ends a waiting or failed run. Its earlier steps remain in effect.")
-            .optional_body::<Nothing>()
-            .returns::<DocumentView<AutomationRun>>(),
+            .about("Ends a waiting or failed run. Its earlier steps remain in effect."),
     ]
 }
 
@@ -78,9 +69,9 @@ fn lists_in_query(call: &Call) -> ApiResult<Vec<ListKey>> {
     Ok(lists.into_iter().flatten().collect())
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
+async fn list(call: Call) -> ApiResult<Json<PageView<ListedAutomationRun>>> {
     let lists = lists_in_query(&call)?;
-    documents::sorted_page::<AutomationRun, _>(&call, lists[0], true, |view, document| {
+    documents::sorted_page_of::<AutomationRun, _>(&call, lists[0], true, |view, document| {
         if !lists.iter().all(|key| document.keys.contains(key)) {
             return Ok(None);
         }
@@ -95,24 +86,27 @@ async fn list(call: Call) -> ApiResult<Reply> {
     .await
 }
 
-async fn retry(call: Call) -> ApiResult<Reply> {
+async fn retry(call: Call, body: ApiResult<NoBody>) -> ApiResult<Json<DocumentView<AutomationRun>>> {
     let view = call.view(Reading::One).await?;
-    let run: AutomationRun = documents::find(&view, path_id::<AutomationRun>(&call)?)?.read()?;
+    let id = path_id::<AutomationRun>(&call)?;
+    let run: AutomationRun = documents::find(&view, id)?.read()?;
     if let Some(automation) = view.content::<Automation>(run.automation_id.uid())? {
         check_within(&call, &automation)?;
     }
     drop(view);
 
-    perform(call, AutomationRunAction::Retry).await
+    body?;
+    perform(&call, id, AutomationRunAction::Retry).await
 }
 
-async fn stop(call: Call) -> ApiResult<Reply> {
-    perform(call, AutomationRunAction::Stop).await
+async fn stop(call: Call, id: DocumentId<AutomationRun>, _: NoBody) -> ApiResult<Json<DocumentView<AutomationRun>>> {
+    perform(&call, id, AutomationRunAction::Stop).await
 }
 
-async fn perform(mut call: Call, action: AutomationRunAction) -> ApiResult<Reply> {
-    let id = path_id::<AutomationRun>(&call)?;
-    let Nothing {} = parse_or_empty(&call.body().await?)?;
-    let written = documents::change(&call, id, None, DocumentOperation::Perform(json_text(&action))).await?;
-    show_written::<AutomationRun>(&written, written_document(&written)?, Success::Ok)
+async fn perform(
+    call: &Call,
+    id: DocumentId<AutomationRun>,
+    action: AutomationRunAction,
+) -> ApiResult<Json<DocumentView<AutomationRun>>> {
+    documents::shown(&call.write(DocumentRequest::perform::<AutomationRun>(id.uid(), &action)).await?)
 }

@@ -3,13 +3,13 @@
 use agora_actors::spawn_blocking;
 use agora_api_base::{
     access::auth::Access,
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, SentBody},
     forms::{NewBody, RuleWrite},
     request::{headers::Reading, parameters::with_default},
     response::{
-        problem::{ApiResult, FieldError, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, FieldError, Problem},
         schema::{about, whole},
+        typed::Json,
     },
 };
 use agora_api_pricing::conditions::{ConditionTrialResult, TRIALS, check_sees_people, trial_result};
@@ -31,14 +31,12 @@ pub fn endpoints() -> Vec<Endpoint> {
             .describes(|name| {
                 let days = about(whole(1, DAYS_MAX), "The age of the oldest order that is tried.");
                 (name == "days").then(|| with_default(days, DAYS_DEFAULT))
-            })
-            .body::<NewBody<Automation>>()
-            .returns::<ConditionTrialResult>(),
+            }),
     ]
 }
 
-async fn try_automation(mut call: Call) -> ApiResult<Reply> {
-    let automation = RuleWrite::receive(&mut call, None).await?.content(&FORM)?;
+async fn try_automation(call: Call, sent: SentBody<NewBody<Automation>>) -> ApiResult<Json<ConditionTrialResult>> {
+    let automation = RuleWrite::new(&call, &sent).await?.content(&FORM)?;
     if automation.is_about_carts() {
         return Err(Problem::invalid(FieldError::body("/trigger", "INVALID", "must be about orders for a trial")));
     }
@@ -59,11 +57,11 @@ async fn try_automation(mut call: Call) -> ApiResult<Reply> {
     let slot = TRIALS.take(&call.api).await;
     let view = call.view(Reading::One).await?;
     let rules = call.api.shop.rules()?;
-    let work = spawn_blocking(move || -> ApiResult<Reply> {
+    let work = spawn_blocking(move || {
         let _slot = slot;
         let findings = view.try_automation(&rules, &automation, start..end, now_ms)?;
         let result = trial_result(&view, &variables_of(&automation, &rules.fields), &findings, start..u128::MAX)?;
-        Ok(Reply::json(Success::Ok, &result).read(view.index(), view.staleness()))
+        Ok(Json::new(&result).read(&view))
     });
     work.await.map_err(Problem::storage)?
 }
