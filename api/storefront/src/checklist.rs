@@ -9,11 +9,7 @@ use agora_api_base::{
     long_work::WorkTurn,
     recovery::RecoveryFileState,
     request::headers::Reading,
-    response::{
-        problem::{ApiResult, Success},
-        reply::Reply,
-        tables::catch_up,
-    },
+    response::{problem::ApiResult, tables::catch_up, typed::Json},
     state::ApiState,
 };
 use agora_api_pricing::country::has_unapplied_file;
@@ -53,8 +49,7 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/setup/checklist", Access::Shop, "getSetupChecklist", read)
             .needs(Permission::SettingsRead)
-            .about("Lists what a shop needs before visitors can buy, and what is advised.")
-            .returns::<SetupChecklist>(),
+            .about("Lists what a shop needs before visitors can buy, and what is advised."),
     ]
 }
 
@@ -116,14 +111,14 @@ enum SetupTopic {
     Fapiao,
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
+async fn read(call: Call) -> ApiResult<Json<SetupChecklist>> {
     let view = call.view(Reading::One).await?;
     let (index, staleness) = (view.index(), view.staleness());
     catch_up(&call.api, ViewExtent::Catalogue, index, 0).await;
     let api = call.api.clone();
     let turn = WorkTurn::wait(&api, None).await?;
     let body = turn.run(move || checklist(&api, &StoreRows::new(&api, view, None)?)).await??;
-    Ok(Reply::json(Success::Ok, &body).read(index, staleness))
+    Ok(Json::new(&body).read_at(index, staleness))
 }
 
 fn checklist(api: &ApiState, rows: &StoreRows) -> ApiResult<SetupChecklist> {

@@ -5,20 +5,20 @@ use agora_api_base::{
     access::auth::Principal,
     cors::secure_origin_of,
     documents::json_text,
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, SentBody},
     forms::{
         Form, NewBody, RuleReader, RuleWrite,
         replace::{self, ReplacedView},
     },
-    request::{body::pointer_step, check::PUBLIC_URL_CHARS_MAX},
+    request::{body::pointer_step, check::PUBLIC_URL_CHARS_MAX, headers::Expected},
     response::{
         problem::{ApiResult, FieldError, Problem},
-        reply::Reply,
+        typed::Json,
     },
     web::shop_address,
 };
 use agora_domain::{
-    Command,
+    Command, ErrorText,
     document::{DocumentBody, DocumentOperation},
     people::Permission,
     shop::{ConsoleSettings, FrontEnd},
@@ -37,11 +37,8 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::SettingsRead)
             .about("Returns the address of the console, if it has a host of its own."),
         Endpoint::write(Method::PUT, CONSOLE, "replaceConsoleSettings", move_console)
-            .versioned()
             .needs(Permission::StaffWrite)
-            .about("Moves the console, and ends all sessions of staff. Staff must send it through the new host.")
-            .body::<NewBody<ConsoleSettings>>()
-            .returns::<ReplacedView<ConsoleSettings>>(),
+            .about("Moves the console, and ends all sessions of staff. Staff must send it through the new host."),
         replace::read::<FrontEnd>(FRONT_END, "getFrontEnd")
             .needs(Permission::SettingsRead)
             .about("Returns the origins and the links of a storefront on another host."),
@@ -52,7 +49,11 @@ pub fn endpoints() -> Vec<Endpoint> {
 }
 
 /// A key works on every host, so only staff could lock themselves out.
-async fn move_console(mut call: Call) -> ApiResult<Reply> {
+async fn move_console(
+    call: Call,
+    expected: Expected,
+    sent: SentBody<NewBody<ConsoleSettings>>,
+) -> ApiResult<Json<ReplacedView<ConsoleSettings>>> {
     let is_staff = matches!(call.principal(), Principal::Staff(_));
     let requested = shop_address(&call.headers);
     let command = |write: &RuleWrite| {
@@ -66,8 +67,8 @@ async fn move_console(mut call: Call) -> ApiResult<Reply> {
         write.request::<ConsoleSettings>(DocumentOperation::Patch(json_text(&settings))).map(Command::Document)
     };
 
-    let write = replace::receive(&mut call, ConsoleSettings::KIND.only_id()).await?;
-    replace::show_written::<ConsoleSettings>(&write.submit(&call, command).await?, ())
+    let write = replace::begin(&call, ConsoleSettings::KIND.only_id(), expected, &sent).await?;
+    replace::written(&write.submit(&call, command).await?, ())
 }
 
 /// Gives an origin the form in which browsers send it.
@@ -103,18 +104,21 @@ fn checked_front_end(mut front_end: FrontEnd, reader: &mut RuleReader<'_>) -> Ap
     Ok(front_end)
 }
 
-fn link_fault(name: &str, pattern: &str) -> Option<String> {
+fn link_fault(name: &str, pattern: &str) -> Option<ErrorText> {
     let Some((_, built_in)) = FrontEnd::LINKS.into_iter().find(|(known, _)| *known == name) else {
-        return Some(format!("must be one of {}", FrontEnd::LINKS.map(|(known, _)| known).join(", ")));
+        let names = FrontEnd::LINKS.map(|(known, _)| known).join(", ");
+        return Some(ErrorText::new("must be one of {values}").with("values", names));
     };
     let sent_to_server = pattern.split('#').next().unwrap_or_default();
 
     if secure_origin_of(pattern).is_none() {
-        Some("give a complete address that begins with https://".to_owned())
+        Some(ErrorText::new("give a complete address that begins with https://"))
     } else if placeholders(pattern) != placeholders(built_in) {
-        Some(format!("must have the placeholders of {built_in}"))
+        Some(ErrorText::new("must have the placeholders of {built_in}").with("built_in", built_in))
     } else {
-        sent_to_server.contains("{token}").then(|| "must have the token after a #, so that no log gets it".to_owned())
+        sent_to_server
+            .contains("{token}")
+            .then(|| ErrorText::new("must have the token after a #, so that no log gets it"))
     }
 }
 

@@ -6,13 +6,13 @@ use std::sync::Arc;
 
 use agora_api_base::{
     access::auth::Access,
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, SentBody},
     forms::{NewBody, RuleWrite, replace::IGNORED},
     long_work::WorkTurn,
     request::{headers::Reading, parameters::like},
     response::{
-        problem::{ApiResult, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Problem},
+        typed::Json,
     },
     state::ApiState,
 };
@@ -40,19 +40,17 @@ pub type MakePage = fn(&ApiState, &Visit, &StoreRows) -> ApiResult<Response>;
 
 pub fn endpoints(make: MakePage) -> Vec<Endpoint> {
     let path = |name: &str| (name == "path").then(|| like("/?lang=en", "The page of the shop to show. Default: `/`."));
+    let handler = move |call: Call, sent: ApiResult<SentBody<NewBody<ShopLook>>>| preview(call, sent, make);
     vec![
-        Endpoint::act(Method::POST, "/api/v2/config/look/preview", "previewLook", move |call| preview(call, make))
+        Endpoint::act(Method::POST, "/api/v2/config/look/preview", "previewLook", handler)
             .requires(Access::Shop)
             .needs(Permission::CatalogRead)
             .about("Checks a look, and returns a page of the storefront with it. Stores nothing.")
             .reads(&["path"])
-            .describes(path)
-            .body::<NewBody<ShopLook>>()
-            .returns::<LookPreview>(),
+            .describes(path),
         Endpoint::get("/api/v2/config/look/links", Access::Shop, "listLookLinks", saved_links)
             .needs(Permission::CatalogRead)
-            .about("Lists the pages, categories and products that the look names, and whether buyers see them.")
-            .returns::<LookLinks>(),
+            .about("Lists the pages, categories and products that the look names, and whether buyers see them."),
     ]
 }
 
@@ -95,22 +93,26 @@ async fn with_rows<T: Send + 'static>(
     turn.run(move || work(&api, StoreRows::new(&api, view, None)?)).await?
 }
 
-async fn saved_links(call: Call) -> ApiResult<Reply> {
+async fn saved_links(call: Call) -> ApiResult<Json<LookLinks>> {
     with_rows(&call, |_, rows| {
         let body = LookLinks { data: links(&rows)? };
-        Ok(Reply::json(Success::Ok, &body).read(rows.index(), rows.view().staleness()))
+        Ok(Json::new(&body).read(rows.view()))
     })
     .await
 }
 
-async fn preview(mut call: Call, make: MakePage) -> ApiResult<Reply> {
+async fn preview(
+    call: Call,
+    sent: ApiResult<SentBody<NewBody<ShopLook>>>,
+    make: MakePage,
+) -> ApiResult<Json<LookPreview<'static>>> {
     let request = call.query()?.read_given("path", "a path of the shop such as /search", |text| {
         let link = WebLink::parse(text).filter(|link| link.origin.is_empty())?;
         Request::get(link.encoded()).body(()).ok()
     })?;
     let (parts, ()) = request.unwrap_or_default().into_parts();
     let content = {
-        let mut write = RuleWrite::receive(&mut call, None).await?;
+        let mut write = RuleWrite::new(&call, &sent?).await?;
         if let Value::Object(fields) = &mut write.given {
             fields.retain(|name, _| !IGNORED.contains(&name.as_str()));
         }
@@ -131,7 +133,7 @@ async fn preview(mut call: Call, make: MakePage) -> ApiResult<Reply> {
         location: head.headers.get(LOCATION).and_then(|address| address.to_str().ok()),
         links,
     };
-    Ok(Reply::json(Success::Ok, &shown))
+    Ok(Json::new(&shown))
 }
 
 /// Returns every link and every id that is in use, after its JSON Pointer.

@@ -12,7 +12,10 @@ mod reviews;
 mod views;
 mod words;
 
-use std::collections::{BTreeMap, VecDeque, btree_map::Entry};
+use std::{
+    collections::{BTreeMap, VecDeque, btree_map::Entry},
+    marker::PhantomData,
+};
 
 use agora_api_base::{
     access::{
@@ -29,6 +32,7 @@ use agora_api_base::{
         problem::{ApiResult, Code, Problem},
         reply::Reply,
         tables::catch_up,
+        typed::Json,
     },
     state::ApiState,
     subject::{Chapter, Subject},
@@ -43,6 +47,7 @@ use http::{
     StatusCode,
     header::{CACHE_CONTROL, VARY},
 };
+use serde::Serialize;
 
 use self::{
     bodies::{
@@ -92,13 +97,11 @@ const CHAPTER: Chapter = Chapter {
 fn endpoints() -> Vec<Endpoint> {
     let endpoints = [
         Endpoint::get("/api/v2/storefront/shop", Access::Visitor, "getStorefrontShop", shop)
-            .about("Returns the shop's name, currency, languages, look and contact, and whether it takes orders.")
-            .returns::<StorefrontShop>(),
+            .about("Returns the shop's name, currency, languages, look and contact, and whether it takes orders."),
         Endpoint::get("/api/v2/storefront/categories", Access::Visitor, "listStorefrontCategories", categories)
             .about("Lists the categories that buyers see, each after its parent.")
             .reads(&["parent"])
-            .may_fail_with(&[Code::NotFound])
-            .returns::<StorefrontCategories>(),
+            .may_fail_with(&[Code::NotFound]),
         Endpoint::get("/api/v2/storefront/products", Access::Visitor, "listStorefrontProducts", products)
             .about("Lists or searches the published products, with the buyer's prices.")
             .reads(&[
@@ -114,43 +117,33 @@ fn endpoints() -> Vec<Endpoint> {
                 "cursor",
                 "count",
             ])
-            .may_fail_with(&[Code::NotFound])
-            .returns::<StorefrontProductPage>(),
+            .may_fail_with(&[Code::NotFound]),
         Endpoint::get("/api/v2/storefront/products/{slug}", Access::Visitor, "getStorefrontProduct", product)
-            .about("Returns a published product with its variants and the buyer's prices.")
-            .returns::<StorefrontProduct>(),
+            .about("Returns a published product with its variants and the buyer's prices."),
         Endpoint::get("/api/v2/storefront/products/{slug}/reviews", Access::Visitor, "listStorefrontReviews", reviews)
             .about("Lists the published reviews of a product, ten at a time, the most recently written first.")
-            .reads(&["only", "cursor"])
-            .returns::<StorefrontReviewPage>(),
+            .reads(&["only", "cursor"]),
         Endpoint::get("/api/v2/storefront/variants", Access::Visitor, "listStorefrontVariants", variants)
             .about("Returns the titles and named options of SKUs, for the lines of a cart or an order.")
-            .reads(&["sku_ids"])
-            .returns::<StorefrontVariantNames>(),
+            .reads(&["sku_ids"]),
         Endpoint::get("/api/v2/storefront/fields", Access::Visitor, "listStorefrontFields", own_fields)
             .about("Lists the own fields that buyers read or enter, in the order in which they are shown.")
-            .reads(&["on"])
-            .returns::<StorefrontFields>(),
+            .reads(&["on"]),
         Endpoint::get("/api/v2/storefront/home", Access::Visitor, "getStorefrontHome", home_page)
-            .about("Returns the sections of the home page, and the products of running flash sales.")
-            .returns::<StorefrontHome>(),
+            .about("Returns the sections of the home page, and the products of running flash sales."),
         Endpoint::get("/api/v2/storefront/coupons", Access::Visitor, "listStorefrontCoupons", coupons)
-            .about("Lists the coupons that the buyer can claim or use, with their terms.")
-            .returns::<StorefrontCoupons>(),
+            .about("Lists the coupons that the buyer can claim or use, with their terms."),
         Endpoint::get("/api/v2/storefront/checkout", Access::Visitor, "getStorefrontCheckout", checkout)
-            .about("Returns the ways to pay a placed order, and whether buyers can ask for a fapiao.")
-            .returns::<StorefrontCheckout>(),
+            .about("Returns the ways to pay a placed order, and whether buyers can ask for a fapiao."),
     ];
     let opened = |endpoint: Endpoint| {
         endpoint.needs(Permission::CatalogRead).open_to(OpenTo::AlsoCartToken).for_one_account().describes(parameter)
     };
     let of_pages = [
         Endpoint::get("/api/v2/storefront/pages", Access::Visitor, "listStorefrontPages", written_pages)
-            .about("Lists the published pages, and what buyers accept with an order.")
-            .returns::<StorefrontPages>(),
+            .about("Lists the published pages, and what buyers accept with an order."),
         Endpoint::get("/api/v2/storefront/pages/{slug}", Access::Visitor, "getStorefrontPage", written_page)
-            .about("Returns a published page.")
-            .returns::<StorefrontPage>(),
+            .about("Returns a published page."),
     ];
     let of_pages = of_pages.map(|endpoint| opened(endpoint).reads(&["lang"]).describes(pages::parameter));
     let catalogue = behind_gate(Vec::from(endpoints.map(opened)));
@@ -162,13 +155,13 @@ fn language_of_pages(call: &Call) -> ApiResult<ShopLanguage> {
     Ok(given.unwrap_or(crate::language::accepted(&call.headers, &call.api.shop.rules()?.languages)))
 }
 
-async fn written_pages(call: Call) -> ApiResult<Reply> {
+async fn written_pages(call: Call) -> ApiResult<Json<StorefrontPages>> {
     let language = language_of_pages(&call)?;
     let only_legal = call.check_open().is_err();
-    answer(&call, 0, move |_, shown| Ok(json_text(&pages::all(shown, language, only_legal)?))).await
+    answer(&call, 0, move |_, shown| Ok(JsonText::of(&pages::all(shown, language, only_legal)?))).await
 }
 
-async fn written_page(call: Call) -> ApiResult<Reply> {
+async fn written_page(call: Call) -> ApiResult<Json<StorefrontPage>> {
     let language = language_of_pages(&call)?;
     let slug = call.param("slug").to_owned();
     let admitted = call.check_open();
@@ -178,17 +171,26 @@ async fn written_page(call: Call) -> ApiResult<Reply> {
         if !is_legal {
             admitted?;
         }
-        Ok(json_text(&page?))
+        Ok(JsonText::of(&page?))
     })
     .await
 }
 
+/// The JSON of a `T`. Like [`Json`], it outlives the rows from which the `T` borrows.
+struct JsonText<T>(String, PhantomData<fn(T)>);
+
+impl<T: Serialize> JsonText<T> {
+    fn of(body: &T) -> Self {
+        Self(json_text(body), PhantomData)
+    }
+}
+
 /// Responds with the JSON that `make` returns for rows that contain the entry `index`.
-async fn answer(
+async fn answer<T>(
     call: &Call,
     index: u64,
-    make: impl FnOnce(&ApiState, &CatalogueJson<'_>) -> ApiResult<String> + Send + 'static,
-) -> ApiResult<Reply> {
+    make: impl FnOnce(&ApiState, &CatalogueJson<'_>) -> ApiResult<JsonText<T>> + Send + 'static,
+) -> ApiResult<Json<T>> {
     let customer = if let Principal::Customer(account) = call.principal() { Some(account) } else { None };
     // Before the turn, because a client can make this wait with `Min-Index`.
     let read = call.view_from(Reading::Many, index);
@@ -202,12 +204,12 @@ async fn answer(
         let wanted = language::accepted(&headers, &rows.offers.rules.languages);
         let rows = rows.in_language(wanted)?;
         let body = make(&api, &CatalogueJson { rows: &rows, origin: shop_address(&headers).unwrap_or_default() })?;
-        Ok(Reply::file(serve_text(&headers, StatusCode::OK, "application/json", body)))
+        Ok(Reply::file(serve_text(&headers, StatusCode::OK, "application/json", body.0)))
     });
     let reply = made.await??;
     let reply = reply.read(index, staleness).with_header(VARY, "accept-encoding, accept-language, authorization");
     let is_shared = call.principal() == Principal::Anyone && call.api.shop.rules()?.opening.is_open();
-    Ok(if is_shared { reply.with_header(CACHE_CONTROL, "public, max-age=5") } else { reply })
+    Ok(Json::unchecked(if is_shared { reply.with_header(CACHE_CONTROL, "public, max-age=5") } else { reply }))
 }
 
 fn category_in(query: &Query<'_>, name: &'static str) -> ApiResult<Option<CategoryId>> {
@@ -221,22 +223,22 @@ fn check_visible(rows: &StoreRows, category: Option<CategoryId>) -> ApiResult<()
     rows.category_path(id)?.map(drop).ok_or_else(|| Problem::not_found("category", id.to_string()))
 }
 
-async fn shop(call: Call) -> ApiResult<Reply> {
-    answer(&call, 0, |_, shown| Ok(json_text(&shown.shop(&OwnFrame::read(shown.rows)?)))).await
+async fn shop(call: Call) -> ApiResult<Json<StorefrontShop<'static>>> {
+    answer(&call, 0, |_, shown| Ok(JsonText::of(&shown.shop(&OwnFrame::read(shown.rows)?)))).await
 }
 
-async fn home_page(call: Call) -> ApiResult<Reply> {
-    answer(&call, 0, |_, shown| Ok(json_text(&HomeShelves::read(shown.rows)?.show(shown)?))).await
+async fn home_page(call: Call) -> ApiResult<Json<StorefrontHome<'static>>> {
+    answer(&call, 0, |_, shown| Ok(JsonText::of(&HomeShelves::read(shown.rows)?.show(shown)?))).await
 }
 
-async fn coupons(call: Call) -> ApiResult<Reply> {
-    answer(&call, 0, |_, shown| Ok(json_text(&StorefrontCoupons::read(shown.rows)?))).await
+async fn coupons(call: Call) -> ApiResult<Json<StorefrontCoupons<'static>>> {
+    answer(&call, 0, |_, shown| Ok(JsonText::of(&StorefrontCoupons::read(shown.rows)?))).await
 }
 
-async fn checkout(call: Call) -> ApiResult<Reply> {
+async fn checkout(call: Call) -> ApiResult<Json<StorefrontCheckout<'static>>> {
     answer(&call, 0, |_, shown| {
         let offered = shown.rows.offers.rules.checkout.payment_methods.iter().map(|method| method.as_str());
-        Ok(json_text(&StorefrontCheckout {
+        Ok(JsonText::of(&StorefrontCheckout {
             payment_methods: shown.rows.instant_payment_methods()?,
             later_payment_methods: offered
                 .filter(|name| matches!(*name, "bank_transfer" | "cash_on_delivery"))
@@ -250,12 +252,12 @@ async fn checkout(call: Call) -> ApiResult<Reply> {
     .await
 }
 
-async fn own_fields(call: Call) -> ApiResult<Reply> {
+async fn own_fields(call: Call) -> ApiResult<Json<StorefrontFields<'static>>> {
     let on = call.query()?.read_choice("on", &FieldOwner::ALL, FieldOwner::as_str)?;
-    answer(&call, 0, move |_, shown| Ok(json_text(&StorefrontFields::new(shown.rows, on)))).await
+    answer(&call, 0, move |_, shown| Ok(JsonText::of(&StorefrontFields::new(shown.rows, on)))).await
 }
 
-async fn categories(call: Call) -> ApiResult<Reply> {
+async fn categories(call: Call) -> ApiResult<Json<StorefrontCategories>> {
     let root = category_in(&call.query()?, "parent")?;
     answer(&call, 0, move |_, shown| {
         check_visible(shown.rows, root)?;
@@ -269,12 +271,12 @@ async fn categories(call: Call) -> ApiResult<Reply> {
                 data.push(shown.category(&link, parent));
             }
         }
-        Ok(json_text(&StorefrontCategories { data, is_complete: parents.is_empty() }))
+        Ok(JsonText::of(&StorefrontCategories { data, is_complete: parents.is_empty() }))
     })
     .await
 }
 
-async fn products(call: Call) -> ApiResult<Reply> {
+async fn products(call: Call) -> ApiResult<Json<StorefrontProductPage<'static>>> {
     let query = call.query()?;
     let (category, is_counted) = (category_in(&query, "category")?, is_counted(&query)?);
     let limit = query.read("limit", &format!("a whole number from 1 to {PAGE_PRODUCTS_MAX}"), |text| {
@@ -317,7 +319,7 @@ async fn products(call: Call) -> ApiResult<Reply> {
         let count = page.count.filter(|_| is_counted);
         let page = PageView { data, has_more: next_cursor.is_some(), next_cursor, as_of_index: rows.index() };
         let count = count.map(|count| CountView { value: count as u64, exact: true });
-        Ok(json_text(&StorefrontProductPage {
+        Ok(JsonText::of(&StorefrontProductPage {
             page: CountedPageView { page, count },
             is_exact_match: is_exact,
             properties,
@@ -331,17 +333,17 @@ fn product_at(rows: &StoreRows, slug: &str) -> ApiResult<ShownProduct> {
     rows.product(slug)?.ok_or_else(missing)
 }
 
-async fn product(call: Call) -> ApiResult<Reply> {
+async fn product(call: Call) -> ApiResult<Json<StorefrontProduct<'static>>> {
     let slug = call.param("slug").to_owned();
     answer(&call, 0, move |_, shown| {
         let mut product = product_at(shown.rows, &slug)?;
         shown.rows.explain(&mut product, |_| true)?;
-        Ok(json_text(&shown.product(&product)?))
+        Ok(JsonText::of(&shown.product(&product)?))
     })
     .await
 }
 
-async fn reviews(call: Call) -> ApiResult<Reply> {
+async fn reviews(call: Call) -> ApiResult<Json<StorefrontReviewPage>> {
     let query = call.query()?;
     let slug = call.param("slug").to_owned();
     let filter = query.read_given("only", "one of all, pictures, 1, 2, 3, 4, 5", ReviewFilter::parse)?;
@@ -354,12 +356,12 @@ async fn reviews(call: Call) -> ApiResult<Reply> {
         let found = ShownReviews::read(shown.rows, product_at(shown.rows, &slug)?.id, filter, skipped)?;
         let next = Cursor { after: (skipped + REVIEWS_MAX) as u128, index: shown.rows.index() };
         let next_cursor = found.as_ref().filter(|found| found.has_more).map(|_| api.cursors.seal(&list, next));
-        Ok(json_text(&StorefrontReviewPage::new(shown, found, next_cursor)))
+        Ok(JsonText::of(&StorefrontReviewPage::new(shown, found, next_cursor)))
     })
     .await
 }
 
-async fn variants(call: Call) -> ApiResult<Reply> {
+async fn variants(call: Call) -> ApiResult<Json<StorefrontVariantNames>> {
     let skus =
         call.query()?.read_list("sku_ids", "a list of ids such as sku_01…", |id| SkuId::parse_prefixed(id).ok())?;
     answer(&call, 0, move |_, shown| {
@@ -383,7 +385,7 @@ async fn variants(call: Call) -> ApiResult<Reply> {
             }
             data.push(name);
         }
-        Ok(json_text(&StorefrontVariantNames { data }))
+        Ok(JsonText::of(&StorefrontVariantNames { data }))
     })
     .await
 }

@@ -6,17 +6,21 @@ use std::collections::BTreeSet;
 use agora_actors::ReadView;
 use agora_api_base::{
     access::auth::Access,
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, SentBody},
     forms::{
         Form, NewBody,
         replace::{self, ReplacedView},
         without_faults,
     },
-    request::{body::pointer_step, check::Check, headers::Reading},
+    request::{
+        body::pointer_step,
+        check::Check,
+        headers::{Expected, Reading},
+    },
     response::{
-        problem::{ApiResult, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Problem},
         schema::{self, about},
+        typed::Json,
     },
 };
 use agora_domain::{
@@ -38,28 +42,19 @@ pub fn endpoints() -> [Endpoint; 5] {
     let endpoints = [
         Endpoint::get(PATH, Access::Shop, "getShopWords", read)
             .needs(Permission::CatalogRead)
-            .about("Returns the merchant's replacements for texts of the storefront in a language.")
-            .returns::<ReplacedView<ShopWords>>(),
+            .about("Returns the merchant's replacements for texts of the storefront in a language."),
         Endpoint::write(Method::PUT, PATH, "replaceShopWords", put)
             .needs(Permission::CatalogWrite)
-            .about("Sets all replacements of a language, if `If-Match` names their version.")
-            .versioned()
-            .body::<NewBody<ShopWords>>()
-            .returns::<ReplacedView<ShopWords>>(),
+            .about("Sets all replacements of a language, if `If-Match` names their version."),
         Endpoint::get("/api/v2/words/{language}/texts", Access::Shop, "listStorefrontTexts", all)
             .needs(Permission::CatalogRead)
-            .about("Lists all texts of the storefront in a language, with their defaults and replacements.")
-            .returns::<StorefrontTexts>(),
+            .about("Lists all texts of the storefront in a language, with their defaults and replacements."),
         Endpoint::get(NAMES, Access::Shop, "getTranslatedNames", read_names)
             .needs(Permission::CatalogRead)
-            .about("Returns the names of shipping methods, promotions, levels and tiers in a language.")
-            .returns::<ReplacedView<TranslatedNames>>(),
+            .about("Returns the names of shipping methods, promotions, levels and tiers in a language."),
         Endpoint::write(Method::PUT, NAMES, "replaceTranslatedNames", put_names)
             .needs(Permission::CatalogWrite)
-            .about("Sets all translated names of a language, if `If-Match` names their version.")
-            .versioned()
-            .body::<NewBody<TranslatedNames>>()
-            .returns::<ReplacedView<TranslatedNames>>(),
+            .about("Sets all translated names of a language, if `If-Match` names their version."),
     ];
     let language =
         |name: &str| (name == "language").then(|| about(schema::language(), "A language of the storefront."));
@@ -100,32 +95,45 @@ fn stored(rows: &ReadView, language: ShopLanguage) -> ApiResult<ShopWords> {
     Ok(words)
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
+async fn read(call: Call) -> ApiResult<Json<ReplacedView<ShopWords>>> {
     let language = language_of(&call)?;
     let rows = call.view(Reading::One).await?;
-    replace::show_stored::<ShopWords>(&rows, ShopWords::id_of(language), stored(&rows, language)?)
+    let reply = replace::stored::<ShopWords, _>(&rows, ShopWords::id_of(language), stored(&rows, language)?)?;
+    Ok(Json::unchecked(reply.into()))
 }
 
-async fn put(call: Call) -> ApiResult<Reply> {
+async fn put(
+    call: Call,
+    expected: ApiResult<Expected>,
+    sent: ApiResult<SentBody<NewBody<ShopWords>>>,
+) -> ApiResult<Json<ReplacedView<ShopWords>>> {
     let id = ShopWords::id_of(language_of(&call)?);
     let accept = |words: &ShopWords| {
         let mut check = Check::default();
         for (key, text) in &words.texts {
-            if let Some(fault) = fault_of(key, text) {
-                check.wrong(format_args!("/texts{}", pointer_step(key)), "INVALID", format_args!("{fault}"));
+            let at = format!("/texts{}", pointer_step(key));
+            if !Languages::is_key(Storefront, key) {
+                check.wrong(at, "INVALID", "is no text of the storefront: remove it");
+            } else if let Some(fault) = text_fault(key, text, Plural::Other) {
+                check.wrong(at, "INVALID", fault);
             }
         }
         Ok(check.done(Some(()))?)
     };
-    replace::put(&FORM, call, id, accept).await
+    let write = replace::begin(&call, id, expected?, &sent?).await?;
+    replace::finish(&FORM, &call, write, accept).await
 }
 
-async fn read_names(call: Call) -> ApiResult<Reply> {
+async fn read_names(call: Call) -> ApiResult<Json<ReplacedView<TranslatedNames>>> {
     let id = TranslatedNames::id_of(language_of(&call)?);
-    replace::show_stored::<TranslatedNames>(&call.view(Reading::One).await?, id, ())
+    replace::stored(&call.view(Reading::One).await?, id, ())
 }
 
-async fn put_names(call: Call) -> ApiResult<Reply> {
+async fn put_names(
+    call: Call,
+    expected: ApiResult<Expected>,
+    sent: ApiResult<SentBody<NewBody<TranslatedNames>>>,
+) -> ApiResult<Json<ReplacedView<TranslatedNames>>> {
     let id = TranslatedNames::id_of(language_of(&call)?);
     let accept = |given: &TranslatedNames| {
         let mut check = Check::default();
@@ -134,10 +142,11 @@ async fn put_names(call: Call) -> ApiResult<Reply> {
         }
         Ok(check.done(Some(()))?)
     };
-    replace::put(&NAMES_FORM, call, id, accept).await
+    let write = replace::begin(&call, id, expected?, &sent?).await?;
+    replace::finish(&NAMES_FORM, &call, write, accept).await
 }
 
-async fn all(call: Call) -> ApiResult<Reply> {
+async fn all(call: Call) -> ApiResult<Json<StorefrontTexts>> {
     let language = language_of(&call)?;
     let rows = call.view(Reading::One).await?;
     let own = stored(&rows, language)?.texts;
@@ -150,12 +159,5 @@ async fn all(call: Call) -> ApiResult<Reply> {
         StorefrontText { key, default, replacement: own.get(key).cloned(), placeholders: placeholders(key) }
     };
     let data = Languages::keys(Storefront).into_iter().map(item).collect();
-    Ok(Reply::json(Success::Ok, &StorefrontTexts { data }).read(rows.index(), rows.staleness()))
-}
-
-fn fault_of(key: &str, text: &str) -> Option<String> {
-    if !Languages::is_key(Storefront, key) {
-        return Some("is no text of the storefront: remove it".to_owned());
-    }
-    text_fault(key, text, Plural::Other)
+    Ok(Json::new(&StorefrontTexts { data }).read(&rows))
 }

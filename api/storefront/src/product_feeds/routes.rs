@@ -7,10 +7,7 @@ use agora_api_base::{
     forms::{Form, routes, without_faults},
     long_work::WorkTurn,
     request::headers::Reading,
-    response::{
-        problem::{ApiResult, Success},
-        reply::Reply,
-    },
+    response::{problem::ApiResult, typed::Json},
 };
 use agora_domain::{document::ListKey, id::PrefixedId, people::Permission};
 use schemars::JsonSchema;
@@ -49,8 +46,7 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get("/api/v2/product-feeds/{product_feed_id}/gaps", Access::Shop, "listProductFeedGaps", gaps)
             .needs(Permission::CatalogRead)
             .about("Lists the products that lack data for a feed, among the next 2,000 variants. A page can be empty.")
-            .reads(&["cursor"])
-            .returns::<ProductFeedGaps>(),
+            .reads(&["cursor"]),
     ]
 }
 
@@ -62,7 +58,7 @@ struct ProductFeedGaps {
     next_cursor: Option<ProductId>,
 }
 
-async fn gaps(call: Call) -> ApiResult<Reply> {
+async fn gaps(call: Call) -> ApiResult<Json<ProductFeedGaps>> {
     let cursor =
         call.query()?.read_given("cursor", "the next_cursor of a page", |text| ProductId::parse_prefixed(text).ok())?;
     let view = call.view(Reading::One).await?;
@@ -70,7 +66,7 @@ async fn gaps(call: Call) -> ApiResult<Reply> {
     let source = FeedSource { api: call.api.clone(), feed, origin: String::new() };
 
     let page = WorkTurn::wait(&call.api, None).await?.run(move || gaps_after(&source, cursor)).await??;
-    Ok(Reply::json(Success::Ok, &page).read(view.index(), view.staleness()))
+    Ok(Json::new(&page).read(&view))
 }
 
 fn gaps_after(source: &FeedSource, cursor: Option<ProductId>) -> ApiResult<ProductFeedGaps> {

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use agora_api_base::kinds::FIXED_PAGES;
 use agora_domain::{
+    ErrorText,
     check::{Check, FieldFault},
     document::{DocumentBody, DocumentKind, NoAction, TERMS_LEVEL},
     form,
@@ -58,7 +59,8 @@ impl CheckedRule for RootFiles {
             check.unique(&at, &file.name, &mut names);
 
             let fits = file.text.len() <= TEXT_BYTES_MAX;
-            check.require(fits, format!("/files/{row}/text"), format!("must have at most {TEXT_BYTES_MAX} bytes"));
+            let message = ErrorText::new("must have at most {max} bytes").with("max", TEXT_BYTES_MAX);
+            check.require(fits, format!("/files/{row}/text"), message);
         }
         check.faults
     }

@@ -8,7 +8,7 @@ use agora_api_base::{
     response::problem::ApiResult,
 };
 use agora_domain::{
-    Document,
+    Document, ErrorText,
     command::NAME_CHARS_MAX,
     document::{DocumentBody, ListKey},
     people::Permission,
@@ -76,7 +76,9 @@ fn checked(mut script: ShopScript, reader: &mut RuleReader<'_>) -> ApiResult<Sho
     let id = script.site_id.as_deref().unwrap_or_default();
     let is_plain = id.len() <= HOST_BYTES_MAX && id.chars().all(|sign| sign.is_alphanumeric() || "-.".contains(sign));
     if !is_plain || !(facts.is_id)(id) {
-        reader.wrong("/site_id", "INVALID", format_args!("must be the id at this service, like {}", facts.example_id));
+        let message =
+            ErrorText::new("must be the id at this service, like {example}").with("example", facts.example_id);
+        reader.wrong("/site_id", "INVALID", message);
     }
 
     if script.service == ScriptService::Own && script.url.is_none() && script.source.is_none() {

@@ -5,30 +5,30 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use agora_actors::Consistency;
+use agora_actors::{Consistency, Written};
 use agora_api_base::{
     access::{auth::Access, shop_pass},
-    documents::{self, DocumentView, json_text, only_document, path_id, show_written},
-    endpoint::{Call, Endpoint, written_document},
+    documents::{self, only_document},
+    endpoint::{Call, Endpoint, SentBody},
     hosts::require_console_host,
     long_work::WorkTurn,
     request::{
         as_sent::SentRequest,
-        body::{parse, pointer_step},
+        body::pointer_step,
         check::Check,
-        headers::{self, Expected, Reading},
+        headers::{Expected, Reading},
         inputs::{Label, Omittable},
     },
     response::{
-        problem::{ApiResult, Code, FieldError, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, FieldError, Problem},
+        typed::Json,
     },
     shared::settings::settings_in,
 };
 use agora_domain::{
-    Command, Uid,
+    Command, ErrorText, Uid,
     content::{Page, ShopLook},
-    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
+    document::{DocumentBody, DocumentId, DocumentRequest, ListKey},
     fields::OwnFields,
     id::PrefixedId,
     people::Permission,
@@ -69,45 +69,52 @@ enum ThemeStep {
 }
 
 pub fn endpoints(make: MakePage) -> Vec<Endpoint> {
-    let writing = |method: Method, path: &'static str, operation: &'static str, step: ThemeStep| {
-        Endpoint::write(method, path, operation, move |call| write(call, step, make))
+    type SentChanges = SentBody<ThemeChanges>;
+    let create = move |call: Call, sent: SentChanges| async move {
+        let written = write(call, ThemeStep::Create, None, Expected::Any, Some(sent), make).await?;
+        documents::created::<Theme>(&written, ALL)
     };
-    let editing = |method, path, operation, step| {
-        writing(method, path, operation, step).body::<ThemeChanges>().takes_up_to(Theme::BYTES_MAX)
+    let change = move |call: Call, id: DocumentId<Theme>, expected: Expected, sent: SentChanges| async move {
+        documents::shown::<Theme, 200>(&write(call, ThemeStep::Change, Some(id), expected, Some(sent), make).await?)
     };
+    let copy = move |call: Call, id: DocumentId<Theme>, sent: SentChanges| async move {
+        let written = write(call, ThemeStep::Duplicate, Some(id), Expected::Any, Some(sent), make).await?;
+        documents::created::<Theme>(&written, ALL)
+    };
+    let switching = |path: &'static str, operation: &'static str, step: ThemeStep| {
+        Endpoint::write(Method::POST, path, operation, move |call: Call, id: DocumentId<Theme>| async move {
+            documents::shown::<Theme, 200>(&write(call, step, Some(id), Expected::Any, None, make).await?)
+        })
+    };
+
     let reads = [
         documents::list::<Theme>(ALL, "listThemes", |_| Ok(ListKey::ALL))
             .about("Lists the shop's themes, oldest first.")
             .reads(&["limit", "cursor"]),
         documents::read::<Theme>(ONE, "getTheme").about("Returns a theme with its settings."),
         Endpoint::get("/api/v2/themes/{theme_id}/files", Access::Shop, "getThemeFiles", files)
-            .about("Returns the files of a theme, and the default ones that it can replace.")
-            .returns::<ThemeFiles>(),
+            .about("Returns the files of a theme, and the default ones that it can replace."),
         only_document::read::<LiveTheme>("/api/v2/config/theme", "getLiveTheme")
             .about("Returns which theme is published."),
     ];
     let writes = [
-        editing(Method::POST, ALL, "createTheme", ThemeStep::Create)
-            .about("Creates a theme. Without files, it looks like the default one.")
-            .creates::<DocumentView<Theme>>(),
-        editing(Method::PATCH, ONE, "changeTheme", ThemeStep::Change)
-            .about("Changes files and settings, all or none. The files of the published theme cannot be changed.")
-            .versioned()
-            .returns::<DocumentView<Theme>>(),
-        editing(Method::POST, "/api/v2/themes/{theme_id}/copy", "copyTheme", ThemeStep::Duplicate)
-            .about("Creates a copy of a theme, with the changes in the body.")
-            .creates::<DocumentView<Theme>>(),
-        writing(Method::POST, "/api/v2/themes/{theme_id}/publish", "publishTheme", ThemeStep::Publish)
-            .about("Tries a theme on sample pages, then shows it to all buyers. Needs `console_url`.")
-            .returns::<DocumentView<Theme>>(),
-        writing(Method::POST, "/api/v2/themes/{theme_id}/unpublish", "unpublishTheme", ThemeStep::Unpublish)
-            .about("Returns from the published theme to the default one.")
-            .returns::<DocumentView<Theme>>(),
+        Endpoint::write(Method::POST, ALL, "createTheme", create)
+            .takes_up_to(Theme::BYTES_MAX)
+            .about("Creates a theme. Without files, it looks like the default one."),
+        Endpoint::write(Method::PATCH, ONE, "changeTheme", change)
+            .takes_up_to(Theme::BYTES_MAX)
+            .about("Changes files and settings, all or none. The files of the published theme cannot be changed."),
+        Endpoint::write(Method::POST, "/api/v2/themes/{theme_id}/copy", "copyTheme", copy)
+            .takes_up_to(Theme::BYTES_MAX)
+            .about("Creates a copy of a theme, with the changes in the body."),
+        switching("/api/v2/themes/{theme_id}/publish", "publishTheme", ThemeStep::Publish)
+            .about("Tries a theme on sample pages, then shows it to all buyers. Needs `console_url`."),
+        switching("/api/v2/themes/{theme_id}/unpublish", "unpublishTheme", ThemeStep::Unpublish)
+            .about("Returns from the published theme to the default one."),
         Endpoint::act(Method::POST, "/api/v2/themes/{theme_id}/preview", "previewTheme", preview)
             .requires(Access::Shop)
             .about("Returns a link that shows the shop with a theme for a day. Needs `console_url`.")
-            .may_fail_with(&[Code::InvalidTransition])
-            .returns::<ThemePreview>(),
+            .may_fail_with(&[Code::InvalidTransition]),
         documents::delete::<Theme>(ONE, "deleteTheme").about("Deletes a theme that is not published."),
     ];
 
@@ -147,8 +154,7 @@ struct ThemePreview {
     expires_at: Timestamp,
 }
 
-async fn files(call: Call) -> ApiResult<Reply> {
-    let id = path_id::<Theme>(&call)?;
+async fn files(call: Call, id: DocumentId<Theme>) -> ApiResult<Json<ThemeFiles>> {
     let rows = call.view(Reading::One).await?;
     let document = documents::find(&rows, id)?;
 
@@ -158,11 +164,10 @@ async fn files(call: Call) -> ApiResult<Reply> {
         variables: VARIABLES,
         version: document.version,
     };
-    Ok(Reply::json(Success::Ok, &body).read(rows.index(), rows.staleness()))
+    Ok(Json::new(&body).read(&rows))
 }
 
-async fn preview(call: Call) -> ApiResult<Reply> {
-    let id = path_id::<Theme>(&call)?;
+async fn preview(call: Call, id: DocumentId<Theme>) -> ApiResult<Json<ThemePreview>> {
     let rows = call.view(Reading::One).await?;
     documents::find(&rows, id)?;
     require_console_host(&call.api)?;
@@ -175,41 +180,38 @@ async fn preview(call: Call) -> ApiResult<Reply> {
     if !rules.opening.is_open() {
         url = format!("{url}&preview_token={}", shop_pass::issue(api, &rules.opening, expires_s));
     }
-    Ok(Reply::json(Success::Ok, &ThemePreview { url, expires_at: Timestamp::from_s(expires_s) }))
+    Ok(Json::new(&ThemePreview { url, expires_at: Timestamp::from_s(expires_s) }))
 }
 
-async fn write(mut call: Call, step: ThemeStep, make: MakePage) -> ApiResult<Reply> {
-    let id = (step != ThemeStep::Create).then(|| path_id::<Theme>(&call)).transpose()?;
-    let expected = if step == ThemeStep::Change { headers::if_match(&call.headers)? } else { Expected::Any };
+async fn write(
+    call: Call,
+    step: ThemeStep,
+    id: Option<DocumentId<Theme>>,
+    expected: Expected,
+    body: Option<SentBody<ThemeChanges>>,
+    make: MakePage,
+) -> ApiResult<Written> {
     let mut content = format!("{} {} ", id.map_or(0, |id| id.uid().0), expected.fingerprint()).into_bytes();
     let mut changes = ThemeChanges::default();
-    if !matches!(step, ThemeStep::Publish | ThemeStep::Unpublish) {
-        let body = call.body().await?;
-        changes = parse(&body)?;
-        content.extend_from_slice(&body);
+    if let Some(body) = body {
+        changes = body.parse()?;
+        content.extend_from_slice(body.bytes());
     }
 
     let rows = call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?;
     let sent = SentRequest::of_content(&call, &rows, &content)?;
-    let written = if let Some(written) = sent.answer()? {
-        written
-    } else {
-        if step == ThemeStep::Publish {
-            require_console_host(&call.api)?;
-        }
-        let api = call.api.clone();
-        let turn = WorkTurn::wait(&api, None).await?;
-        let decided = turn.run(move || decide(&StoreRows::new(&api, rows, None)?, step, id, &expected, changes, make));
-        let command = decided.await??;
-        call.write_under(sent.key, command).await?
-    };
-
-    let document = written_document(&written)?;
-    if matches!(step, ThemeStep::Create | ThemeStep::Duplicate) {
-        let location = format!("{ALL}/{}", DocumentId::<Theme>::from(document.id));
-        return Ok(show_written::<Theme>(&written, document, Success::Created)?.at(location));
+    if let Some(written) = sent.answer()? {
+        return Ok(written);
     }
-    show_written::<Theme>(&written, document, Success::Ok)
+
+    if step == ThemeStep::Publish {
+        require_console_host(&call.api)?;
+    }
+    let api = call.api.clone();
+    let turn = WorkTurn::wait(&api, None).await?;
+    let decided = turn.run(move || decide(&StoreRows::new(&api, rows, None)?, step, id, &expected, changes, make));
+    let command = decided.await??;
+    call.write_under(sent.key, command).await
 }
 
 fn decide(
@@ -225,8 +227,8 @@ fn decide(
         Some(document) => document.read::<Theme>()?,
         None => Theme { name: "Theme".to_owned(), ..Theme::default() },
     };
-    let live_id = LiveTheme::KIND.only_id();
-    let is_live = id.is_some() && rows.view().content::<LiveTheme>(live_id)?.is_some_and(|live| live.theme_id == id);
+    let live_before = rows.view().stored_or(LiveTheme::KIND.only_id(), LiveTheme::default)?;
+    let is_live = id.is_some() && live_before.theme_id == id;
     match step {
         ThemeStep::Change if is_live && !changes.files.is_missing() => {
             let detail = "the files of the published theme cannot be changed: change a copy, and publish that";
@@ -239,32 +241,24 @@ fn decide(
         _ => try_pages(rows, &Arc::new(apply(&mut theme, changes, &rows.offers.rules.fields)?), make)?,
     }
 
-    let kind = Theme::KIND.number;
     let Some(stored) = stored.filter(|_| step != ThemeStep::Duplicate) else {
-        let operation = DocumentOperation::Create(json_text(&theme));
-        return Ok(Command::Document(DocumentRequest { kind, id: None, if_version: None, operation }));
-    };
-    let put = |kind, id, version, content| DocumentRequest {
-        kind,
-        id: Some(id),
-        if_version: Some(version),
-        operation: DocumentOperation::Put(content),
+        return Ok(DocumentRequest::create(&theme).into());
     };
     // The leader refuses version 0, also if the theme reaches the expected one in between.
     let version = if expected.choose(stored.version) > stored.version { 0 } else { expected.choose(stored.version) };
-    let change = put(kind, stored.id, version, json_text(&theme));
+    let change = DocumentRequest::put(stored.id, &theme).if_version(version);
 
     let live = match step {
         ThemeStep::Change if !is_live => return Ok(Command::Document(change)),
         ThemeStep::Unpublish => LiveTheme::default(),
         _ => LiveTheme { theme_id: id, theme_version: Some(version + 1) },
     };
-    let live_version = rows.view().document::<LiveTheme>(live_id.into())?.map_or(1, |document| document.version);
-    Ok(Command::Documents(vec![change, put(LiveTheme::KIND.number, live_id, live_version, json_text(&live))]))
+    Ok(Command::Documents(vec![change, live_before.replace_with(&live)]))
 }
 
 fn rejection(fault: &ThemeFault) -> Box<Problem> {
-    Problem::invalid(FieldError::body(format!("/files{}", pointer_step(&fault.path)), "INVALID", fault.to_string()))
+    let at = format!("/files{}", pointer_step(&fault.path));
+    Problem::invalid(FieldError::body(at, "INVALID", ErrorText::verbatim(fault)))
 }
 
 /// Only given values are checked, so that a change of `theme.json` loses none of the merchant's.
