@@ -1,7 +1,7 @@
 //! Billing data in request bodies: a billing address, a company with its VAT id, and a 发票抬头.
 
 use agora_domain::{
-    Command, ErrorText,
+    ErrorText,
     command::NAME_CHARS_MAX,
     country::Country,
     invoices::{BillingDetails, FapiaoHolder, FapiaoKind, FapiaoTitle, chinese_tax_no, vat_id},
@@ -73,14 +73,6 @@ pub fn take_billing(body: Bytes) -> ApiResult<(Bytes, Option<BillingDetails>)> {
     let Some(given) = fields.remove("billing") else { return Ok((body, None)) };
     let details = parse::<BillingField>(json!({"billing": given}).to_string().as_bytes())?.checked()?;
     Ok((Value::Object(fields).to_string().into(), details.filter(|details| *details != BillingDetails::default())))
-}
-
-/// Returns the command that also stores billing data with the order that `command` places.
-pub fn billed(api: &ApiState, command: Command, details: Option<BillingDetails>) -> Command {
-    match details {
-        Some(details) => Command::Billed { command: Box::new(command), details: Box::new(concealed(api, details)) },
-        None => command,
-    }
 }
 
 /// Returns billing data with its tax numbers and bank account encrypted, as it is stored.

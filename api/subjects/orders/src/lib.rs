@@ -5,6 +5,7 @@ mod numbering;
 pub mod orders;
 mod past_orders;
 mod vat_checks;
+mod whole_purchase;
 
 use agora_api_base::{
     access::shop_pass::behind_gate,

@@ -236,7 +236,7 @@ pub fn check_buyer_email(check: &mut Check, text: &str) -> Option<String> {
     let email = check.read("/email", GivenEmail(text))?;
     if !is_possible_email(&email) {
         let message = "cannot exist: check its dots and its ending, as in ada@example.com";
-        check.wrong(format_args!("/email"), "INVALID", message);
+        check.wrong("/email", "INVALID", message);
         return None;
     }
     Some(email)

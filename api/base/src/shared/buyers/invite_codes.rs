@@ -55,7 +55,7 @@ impl Call {
         let (found, mut check) = (self.inviter(code).await?, Check::default());
         if found.is_none() {
             let message = "is not a valid invite code: check it, or continue without it";
-            check.wrong(format_args!("/invite_code"), "NOT_FOUND", message);
+            check.wrong("/invite_code", "NOT_FOUND", message);
         }
         Ok(check.done(found.map(|(id, _)| id))?)
     }

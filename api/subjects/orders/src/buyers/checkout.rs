@@ -3,10 +3,9 @@
 //! This node reads the cart and makes a purchase of it. The leader places the order and closes the
 //! cart in one transaction, and only if the cart still has the version that was read.
 
-use agora_actors::{Consistency, ReadView, extras_of, purchase_of};
+use agora_actors::{Consistency, ReadView, Written, extras_of, purchase_of};
 use agora_api_base::{
     access::{identity::read, permissions::OpenTo},
-    documents::json_text,
     endpoint::{Call, Endpoint, SentBody, odd_answer, written_document},
     request::{
         body::parse,
@@ -21,7 +20,7 @@ use agora_api_base::{
     },
     shared::{
         approvals::approval_rules,
-        billing::{BillingField, billed, take_billing},
+        billing::{BillingField, take_billing},
         buyers::{
             cart_access::{StoredCart, check_not_disabled},
             check_buyer_email,
@@ -29,15 +28,15 @@ use agora_api_base::{
         },
         postal_address::{AddressBody, check_postal_rules},
         purchase_body::{check_shipping_method, read_destination},
-        vat_checks::verify_for_order,
     },
 };
 use agora_domain::{
-    AccountId, Answer, Command,
+    AccountId, Answer, Command, KeyRef, Uid,
     buyers::{BuyerRequest, Cart, Customer, NewGuest},
     command::CODE_CHARS_MAX,
     document::{DocumentId, TERMS_LEVEL},
     fields::{FieldOwner, FieldValues, GivenValues},
+    invoices::BillingDetails,
     order::PaymentMethod,
     people::Permission,
     pricing::ShippingMethod,
@@ -49,7 +48,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::{cart_contents::changed_values, cart_view::gets_guest_tokens};
-use crate::orders::{OrderView, hidden_codes::has_hidden_code, replies::ORDERS};
+use crate::{
+    orders::{OrderView, hidden_codes::has_hidden_code, replies::ORDERS},
+    whole_purchase::{PurchaseOrigin, WholePurchase},
+};
 
 /// A version that no cart has.
 const NO_VERSION: u64 = 0;
@@ -99,10 +101,13 @@ struct CartCheckout {
     fields: Option<GivenValues>,
 }
 
-/// A valid [`CartCheckout`].
+/// A valid [`CartCheckout`], with its billing data.
 struct CheckoutChoices {
     seen_version: Option<u64>,
+    accepted_terms: Option<String>,
     email: Option<String>,
+    fields: GivenValues,
+    billing: Option<BillingDetails>,
     /// Without anything that the cart provides.
     purchase: Purchase,
 }
@@ -117,24 +122,63 @@ struct CartOrderView<'a> {
     order_token: Option<String>,
 }
 
-impl CartCheckout {
-    fn into_choices(self, call: &Call) -> ApiResult<CheckoutChoices> {
-        let mut check = Check::default();
-        let version = self
-            .cart_version
-            .and_then(|given| check_whole(&mut check, format_args!("/cart_version"), given, 1, i64::MAX));
-        let email = self.email.and_then(|email| check_buyer_email(&mut check, &email));
-        let purchase = Purchase {
-            destination: read_destination(&mut check, "", self.address, self.address_id),
-            shipping_method: check_shipping_method(&mut check, "", self.shipping_method_id),
-            expected_total: check.value("/expected_total", self.expected_total),
-            payment_method: check.value("/payment_provider", self.payment_provider),
-            queue_passes: call.queue_passes(&mut check, "", &self.queue_tokens.unwrap_or_default()),
-            note: check.value("/note", self.note).unwrap_or_default(),
-            ..Purchase::default()
-        };
-        Ok(check.done(Some(CheckoutChoices { seen_version: version.map(i64::unsigned_abs), email, purchase }))?)
-    }
+async fn check_out(call: Call, sent: SentBody<CartCheckout>) -> ApiResult<Created<CartOrderView<'static>>> {
+    let chosen = parse_choices(&call, &sent)?;
+    let (stored, view) = StoredCart::latest(&call).await?;
+    let key = key_of(&call, stored.id, &chosen)?;
+
+    let hides_code = has_hidden_code(&call, &stored.cart.coupon_codes)?;
+    let is_retry = call.is_retry(&view)?;
+    let is_as_seen = chosen.seen_version.is_none_or(|seen| seen == stored.version);
+    let is_new_order = !is_retry && stored.cart.check_orderable(is_as_seen).is_ok();
+
+    let whole = if is_new_order {
+        call.check_consent(&view, chosen.accepted_terms.as_deref())?;
+        let values = order_values(&call, &stored.cart, &chosen.fields)?;
+        check_caller(&call, &view, hides_code)?;
+        complete(&call, &view, &stored, chosen, values).await?
+    } else {
+        // The leader rejects this, unless it has the outcome of an earlier attempt.
+        let version = if is_as_seen && !is_retry { stored.version } else { NO_VERSION };
+        let origin = PurchaseOrigin::Cart { id: stored.id, version, new_guest: None };
+        WholePurchase { purchase: Purchase::default(), billing: chosen.billing, origin }
+    };
+
+    // The token would show the order with its codes.
+    let has_token = stored.cart.account().is_none() && gets_guest_tokens(&call, &view)? && !hides_code;
+    drop(view);
+
+    let written = write(&call, key, whole).await?;
+    answer(&call, &written, has_token)
+}
+
+fn parse_choices(call: &Call, sent: &SentBody<CartCheckout>) -> ApiResult<CheckoutChoices> {
+    let (bytes, billing) =
+        take_billing(sent.bytes().clone()).map_err(|problem| with_address_errors(call, sent.bytes(), problem))?;
+    let given = parse::<CartCheckout>(&bytes)?;
+
+    let mut check = Check::default();
+    let version =
+        given.cart_version.and_then(|given| check_whole(&mut check, format_args!("/cart_version"), given, 1, i64::MAX));
+    let email = given.email.and_then(|email| check_buyer_email(&mut check, &email));
+    let purchase = Purchase {
+        destination: read_destination(&mut check, "", given.address, given.address_id),
+        shipping_method: check_shipping_method(&mut check, "", given.shipping_method_id),
+        expected_total: check.value("/expected_total", given.expected_total),
+        payment_method: check.value("/payment_provider", given.payment_provider),
+        queue_passes: call.queue_passes(&mut check, "", &given.queue_tokens.unwrap_or_default()),
+        note: check.value("/note", given.note).unwrap_or_default(),
+        ..Purchase::default()
+    };
+
+    Ok(check.done(Some(CheckoutChoices {
+        seen_version: version.map(i64::unsigned_abs),
+        accepted_terms: given.accepted_terms,
+        email,
+        fields: given.fields.unwrap_or_default(),
+        billing,
+        purchase,
+    }))?)
 }
 
 /// Adds the errors of a buyer's address to those of the billing data, so that the form shows both at once.
@@ -155,82 +199,44 @@ fn with_address_errors(call: &Call, body: &[u8], problem: Box<Problem>) -> Box<P
     }
 }
 
-async fn check_out(call: Call, sent: SentBody<CartCheckout>) -> ApiResult<Created<CartOrderView<'static>>> {
-    let sent = sent.bytes();
-    let (bytes, billing) = take_billing(sent.clone()).map_err(|problem| with_address_errors(&call, sent, problem))?;
-    let mut given = parse::<CartCheckout>(&bytes)?;
-    let accepted_terms = given.accepted_terms.take();
-    let fields = given.fields.take().unwrap_or_default();
-    let chosen = given.into_choices(&call)?;
-    let (StoredCart { id, version, cart }, view) = StoredCart::latest(&call).await?;
-    let command =
-        |version, purchase| Command::Buyer(BuyerRequest::CheckOut { cart: id, version, purchase: Box::new(purchase) });
-    // The fingerprint contains the whole request and nothing of the cart, which a retry finds closed.
-    let requested = Purchase { note: json_text(&(&chosen.purchase.note, &chosen.email)), ..chosen.purchase.clone() };
-    let sent_values = PurchaseExtras::of(fields.applied_to(FieldValues::new()), Vec::new());
-    let requested = command(chosen.seen_version.unwrap_or(NO_VERSION), requested).extended(&[sent_values]);
-    let key = call.key(&billed(&call.api, requested, billing.clone()))?;
-    let mut extras = None;
-    let is_as_seen = chosen.seen_version.is_none_or(|seen| seen == version);
-    let hides_code = has_hidden_code(&call, &cart.coupon_codes)?;
-    let command = if call.is_retry(&view)? {
-        command(NO_VERSION, Purchase::default())
-    } else if cart.check_orderable(is_as_seen).is_ok() {
-        call.check_consent(&view, accepted_terms.as_deref())?;
-        let stored = call.api.shop.rules()?.cart_values(&cart);
-        extras = extras_of(changed_values(&call, "/fields", FieldOwner::Order, &fields, &stored)?, &cart.lines);
-        match complete(&call, &view, &cart, chosen, hides_code).await? {
-            (purchase, None) => command(version, purchase),
-            (purchase, Some(guest)) => Command::Buyer(BuyerRequest::CheckOutAsNewGuest {
-                cart: id,
-                version,
-                purchase: Box::new(purchase),
-                guest: Box::new(guest),
-            }),
-        }
-    } else {
-        // The leader rejects this command, unless it has the outcome of an earlier attempt.
-        command(if is_as_seen { version } else { NO_VERSION }, Purchase::default())
+/// The fingerprint contains the request and none of the cart's contents, because a retry finds the cart closed.
+fn key_of(call: &Call, cart: Uid, chosen: &CheckoutChoices) -> ApiResult<KeyRef> {
+    let extras = PurchaseExtras::of(chosen.fields.applied_to(FieldValues::new()), Vec::new());
+    let version = chosen.seen_version.unwrap_or(NO_VERSION);
+    let requested = WholePurchase {
+        purchase: Purchase { extras, ..chosen.purchase.clone() },
+        billing: chosen.billing.clone(),
+        origin: PurchaseOrigin::Cart { id: cart, version, new_guest: None },
     };
-    // The token would show the order with its codes.
-    let has_token = cart.account().is_none() && gets_guest_tokens(&call, &view)? && !hides_code;
-    drop(view);
-
-    if let Some(vat_id) = billing.as_ref().and_then(|billing| billing.vat_id.as_deref()) {
-        verify_for_order(&call, vat_id).await;
-    }
-    let is_new_guest = matches!(command, Command::Buyer(BuyerRequest::CheckOutAsNewGuest { .. }));
-    let command = command.extended(&[extras]);
-    let written = call.write_under(key, billed(&call.api, command, billing)).await;
-    // A guest who tries again and again in a sale must not use up the new accounts of the network.
-    if is_new_guest && written.as_ref().is_err_and(|problem| problem.applied != WasApplied::Unknown) {
-        call.api.limits.release_new_account(call.network);
-    }
-
-    let written = written?;
-    let Answer::Order { order, .. } = &written.answer else { return Err(odd_answer(&written)) };
-    let order_token = has_token.then(|| call.api.tokens.orders.token(order.id.0));
-    let body =
-        CartOrderView { order: OrderView::for_buyer(order, &call.language).numbered(&call.api.shop), order_token };
-    let reply = Created::new(&body).at(format!("{ORDERS}/{}", order.id.number()));
-    Ok(reply.version(order.version()).written(&written))
+    requested.into_checkout_key(call, chosen.email.as_deref())
 }
 
-/// Combines the request with the cart, and checks the result. Also returns the guest whose account
-/// the order has to create.
-async fn complete(
-    call: &Call,
-    view: &ReadView,
-    cart: &Cart,
-    chosen: CheckoutChoices,
-    hides_code: bool,
-) -> ApiResult<(Purchase, Option<NewGuest>)> {
+/// Checks the given values of the order's own fields, and returns them with those of the cart.
+fn order_values(call: &Call, cart: &Cart, given: &GivenValues) -> ApiResult<FieldValues> {
+    let in_cart = call.api.shop.rules()?.cart_values(cart);
+    changed_values(call, "/fields", FieldOwner::Order, given, &in_cart)
+}
+
+fn check_caller(call: &Call, view: &ReadView, hides_code: bool) -> ApiResult<()> {
     call.check_public()?;
+
     // Staff choose the buyer and the address, so they could spend the code without reading it.
     if hides_code && approval_rules(call, view)?.needs_second_person() {
         let detail = "the cart has a coupon code that you may not read: remove it, or let the buyer check out";
         return Err(Problem::new(Code::Forbidden, detail));
     }
+    Ok(())
+}
+
+/// Combines the request with the cart, checks the result, and finds the buyer's account.
+async fn complete(
+    call: &Call,
+    view: &ReadView,
+    stored: &StoredCart,
+    chosen: CheckoutChoices,
+    values: FieldValues,
+) -> ApiResult<WholePurchase> {
+    let cart = &stored.cart;
     let in_cart = purchase_of(cart);
     let chosen_method = chosen.purchase.payment_method;
     let mut purchase = Purchase {
@@ -240,37 +246,70 @@ async fn complete(
         destination: chosen.purchase.destination.or(in_cart.destination),
         shipping_method: chosen.purchase.shipping_method.or(in_cart.shipping_method),
         payment_method: chosen_method.filter(|method| *method != PaymentMethod::GiftCard),
+        extras: extras_of(values, &cart.lines),
         ..chosen.purchase
     };
+
     call.check_delivery(view, &purchase)?;
     purchase.payment_method.map_or(Ok(()), |method| call.check_payment(method))?;
     call.pace_pricing(purchase.items.len()).await?;
-    if purchase.account.is_none() {
-        let missing = |at: &str| Problem::invalid(FieldError::body(at, "REQUIRED", "is required for a guest"));
-        let email = chosen.email.as_ref().or(cart.email.as_ref()).ok_or_else(|| missing("/email"))?;
-        // The leader rejects the order if it is not free after all.
-        if purchase.expected_total.is_none_or(|total| total.minor != 0) {
-            chosen_method.ok_or_else(|| missing("/payment_provider"))?;
-        }
 
-        check_not_disabled(view, email)?;
-        purchase.account = view.guest_with(email)?;
-        if purchase.account.is_none() {
-            let guest = new_guest(call, email, purchase.destination.as_ref())?;
-            // The account must exist first for the event that changes its language, and for the wallet,
-            // which staff and programs may choose.
-            let is_buyer_in_own_language = buyer_language(call)? == Some(call.api.shop.rules()?.languages.own);
-            if is_buyer_in_own_language && call.require_level(TERMS_LEVEL).is_ok() {
-                return Ok((purchase, Some(guest)));
-            }
-            purchase.account = Some(register(call, guest).await?);
+    let mut new_guest = None;
+    if purchase.account.is_none() {
+        let email = chosen.email.as_deref().or(cart.email.as_deref());
+        let email = check_guest(view, email, chosen_method, &purchase)?;
+        match guest_account(call, view, email, purchase.destination.as_ref()).await? {
+            GuestAccount::Stored(account) => purchase.account = Some(account),
+            GuestAccount::CreatedWithOrder(guest) => new_guest = Some(guest),
         }
     }
     if let Some(account) = purchase.account {
         call.check_unpaid(view, account)?;
         remember_language(call, account).await;
     }
-    Ok((purchase, None))
+
+    let origin = PurchaseOrigin::Cart { id: stored.id, version: stored.version, new_guest };
+    Ok(WholePurchase { purchase, billing: chosen.billing, origin })
+}
+
+/// Checks what only a guest must send, and returns the e-mail address.
+fn check_guest<'a>(
+    view: &ReadView,
+    email: Option<&'a str>,
+    chosen_method: Option<PaymentMethod>,
+    purchase: &Purchase,
+) -> ApiResult<&'a str> {
+    let missing = |at: &str| Problem::invalid(FieldError::body(at, "REQUIRED", "is required for a guest"));
+    let email = email.ok_or_else(|| missing("/email"))?;
+
+    // The leader rejects the order if it is not free after all.
+    let is_expected_free = purchase.expected_total.is_some_and(|total| total.minor == 0);
+    if chosen_method.is_none() && !is_expected_free {
+        return Err(missing("/payment_provider"));
+    }
+
+    check_not_disabled(view, email)?;
+    Ok(email)
+}
+
+enum GuestAccount {
+    Stored(AccountId),
+    CreatedWithOrder(NewGuest),
+}
+
+async fn guest_account(call: &Call, view: &ReadView, email: &str, to: Option<&Destination>) -> ApiResult<GuestAccount> {
+    if let Some(account) = view.guest_with(email)? {
+        return Ok(GuestAccount::Stored(account));
+    }
+
+    let guest = new_guest(call, email, to)?;
+    // The account must exist first for the event that changes its language, and for the wallet,
+    // which staff and programs may choose.
+    let is_buyer_in_own_language = buyer_language(call)? == Some(call.api.shop.rules()?.languages.own);
+    if is_buyer_in_own_language && call.require_level(TERMS_LEVEL).is_ok() {
+        return Ok(GuestAccount::CreatedWithOrder(guest));
+    }
+    register(call, guest).await.map(GuestAccount::Stored)
 }
 
 fn new_guest(call: &Call, email: &str, to: Option<&Destination>) -> ApiResult<NewGuest> {
@@ -293,4 +332,28 @@ async fn register(call: &Call, NewGuest { email, name }: NewGuest) -> ApiResult<
         }
         written => Ok(AccountId(written_document(&written?)?.id)),
     }
+}
+
+async fn write(call: &Call, key: KeyRef, whole: WholePurchase) -> ApiResult<Written> {
+    let creates_guest = matches!(whole.origin, PurchaseOrigin::Cart { new_guest: Some(_), .. });
+    whole.verify_vat_id(call).await;
+    let written = call.write_under(key, whole.into_command(&call.api)).await;
+
+    // A guest who tries again and again in a sale must not use up the new accounts of the network.
+    let has_surely_failed = written.as_ref().is_err_and(|problem| problem.applied != WasApplied::Unknown);
+    if creates_guest && has_surely_failed {
+        call.api.limits.release_new_account(call.network);
+    }
+    written
+}
+
+fn answer(call: &Call, written: &Written, has_token: bool) -> ApiResult<Created<CartOrderView<'static>>> {
+    let Answer::Order { order, .. } = &written.answer else { return Err(odd_answer(written)) };
+    let body = CartOrderView {
+        order: OrderView::for_buyer(order, &call.language).numbered(&call.api.shop),
+        order_token: has_token.then(|| call.api.tokens.orders.token(order.id.0)),
+    };
+
+    let location = format!("{ORDERS}/{}", order.id.number());
+    Ok(Created::new(&body).at(location).version(order.version()).written(written))
 }

@@ -91,7 +91,7 @@ impl CheckoutPatch {
         if let Some(Some(methods)) = &self.payment_methods.0 {
             if methods.contains(&PaymentMethod::GiftCard) {
                 let message = "must not have gift_card: every card with a balance is accepted";
-                check.wrong(format_args!("/payment_methods"), "INVALID", message);
+                check.wrong("/payment_methods", "INVALID", message);
             }
             let distinct = PaymentMethod::every().filter(|method| methods.contains(method)).count();
             if distinct == 0 || distinct < methods.len() {

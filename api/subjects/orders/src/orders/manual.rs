@@ -20,22 +20,21 @@ use agora_api_base::{
     shared::{
         approvals::approval_rules,
         bill_views::QuoteView,
-        billing::{BillingField, billed, take_billing},
+        billing::{BillingField, take_billing},
         purchase_body::PurchaseBody,
         settings::settings_in,
         taxed_billing::{take_quoted_billing, taxed_by},
-        vat_checks::verify_for_order,
     },
 };
 use agora_domain::{
-    Answer, Command, ErrorText, Money, Order, OrderId, SkuId, Uid,
+    Answer, ErrorText, Money, Order, OrderId, SkuId, Uid,
     command::NAME_CHARS_MAX,
     id::PrefixedId,
     money::AMOUNT_MINOR_MAX,
     order::LINES_MAX,
     people::Permission,
     pricing::{ManualDiscount, ManualTerms, WHOLE_BPS},
-    purchase::{Purchase, PurchaseRequest},
+    purchase::Purchase,
 };
 use http::Method;
 use schemars::JsonSchema;
@@ -47,6 +46,7 @@ use super::{
     replies::{ORDERS, shown},
     views::OrderView,
 };
+use crate::whole_purchase::{PurchaseOrigin, WholePurchase};
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -173,7 +173,7 @@ fn read(call: &Call, bytes: &[u8]) -> ApiResult<(Purchase, Arc<ManualTerms>, Opt
     let mut order = given.order;
     if given.shipping_fee_minor.is_some() && order.shipping_method_id.is_none() {
         let message = "is required for an own shipping fee";
-        check.wrong(format_args!("/order/shipping_method_id"), "REQUIRED", message);
+        check.wrong("/order/shipping_method_id", "REQUIRED", message);
     }
     let seller = call.seller(&mut check, "/order", order.agent_id.take())?;
     let purchase = call.purchase(&mut check, "/order", order);
@@ -194,16 +194,15 @@ fn read(call: &Call, bytes: &[u8]) -> ApiResult<(Purchase, Arc<ManualTerms>, Opt
 
 async fn place(call: Call, sent: SentBody<NewManualOrder<'static>>) -> ApiResult<Created<OrderView<'static>>> {
     let (bytes, billing) = take_billing(sent.bytes().clone())?;
-    let (mut purchase, terms, seller) = read(&call, &bytes)?;
+    let (purchase, terms, seller) = read(&call, &bytes)?;
     if purchase.account.is_none() {
         return Err(Problem::invalid(FieldError::body("/order/user_id", "REQUIRED", "is required")));
     }
-    let extras = [purchase.extras.take()];
-    let request = PurchaseRequest::PlaceManual { purchase: Box::new(purchase), terms, seller };
-    if let Some(vat_id) = billing.as_ref().and_then(|billing| billing.vat_id.as_deref()) {
-        verify_for_order(&call, vat_id).await;
-    }
-    let written = call.write(billed(&call.api, Command::Purchase(request).extended(&extras), billing)).await?;
+
+    let whole = WholePurchase { purchase, billing, origin: PurchaseOrigin::Manual { terms, seller } };
+    whole.verify_vat_id(&call).await;
+    let written = call.write(whole.into_command(&call.api)).await?;
+
     let Answer::Order { order, .. } = &written.answer else { return Err(odd_answer(&written)) };
     Ok(shown(&call, &written)?.at(format!("{ORDERS}/{}", order.id.number())))
 }

@@ -14,11 +14,10 @@ use agora_api_base::{
         typed::{Created, Json},
     },
     shared::{
-        billing::{BillingField, billed, take_billing},
+        billing::{BillingField, take_billing},
         items::{GivenItems, check_items},
         postal_address::AddressBody,
         purchase_body::{CouponCodes, PurchaseBody, check_coupon_codes, check_shipping_method, read_destination},
-        vat_checks::verify_for_order,
     },
 };
 use agora_domain::{
@@ -29,7 +28,7 @@ use agora_domain::{
     id::PrefixedId,
     people::Permission,
     pricing::ShippingMethod,
-    purchase::{NamedAgent, OrderAddition, OrderEdit, PurchaseExtras, PurchaseRequest},
+    purchase::{OrderAddition, OrderEdit, PurchaseExtras, PurchaseRequest},
     stock::Reservation,
 };
 use http::{Method, StatusCode};
@@ -42,6 +41,7 @@ use super::{
     replies::{ORDERS, shown},
     views::{BatchItemView, BatchView, OrderView},
 };
+use crate::whole_purchase::{PurchaseOrigin, WholePurchase};
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -129,33 +129,24 @@ async fn place(call: Call, sent: SentBody<NewOrder<'static>>) -> ApiResult<Creat
         reservation.and_then(|id| check.id::<DocumentId<Reservation>>(format_args!("/reservation_id"), &id));
     let seller = call.seller(&mut check, "", given.agent_id.take())?;
     let purchase = call.purchase(&mut check, "", given);
-    let mut purchase = check.done(purchase)?;
+    let purchase = check.done(purchase)?;
+
     call.check_purchase(&purchase).await?;
     call.check_without_consent().await?;
-    let extras = [purchase.extras.take()];
-    let command = match (reservation.map(PrefixedId::uid), seller) {
-        (None, None) => Command::place(purchase),
-        // Ids can be guessed, so buyers could take each other's units.
-        (Some(_), _) if call.caller.account.is_some() || !call.may(Permission::StockWrite) => {
-            let detail = "reservation_id needs the permission stock:write: omit it to use the buyer's own reservation";
-            return Err(Problem::new(Code::Forbidden, detail));
-        }
-        (Some(reservation), None) => {
-            Command::Purchase(PurchaseRequest::PlaceReserved { reservation, purchase: Box::new(purchase) })
-        }
-        (reservation, Some(seller)) => {
-            let (purchase, agent) = (Box::new(purchase), NamedAgent::Seller(seller));
-            Command::Purchase(PurchaseRequest::PlaceWithAgent { purchase, agent, reservation })
-        }
-    };
-    let command = command.extended(&extras);
-    if let Some(vat_id) = billing.as_ref().and_then(|billing| billing.vat_id.as_deref()) {
-        verify_for_order(&call, vat_id).await;
+    // Ids can be guessed, so buyers could take each other's units.
+    let may_name_reservation = call.caller.account.is_none() && call.may(Permission::StockWrite);
+    if reservation.is_some() && !may_name_reservation {
+        let detail = "reservation_id needs the permission stock:write: omit it to use the buyer's own reservation";
+        return Err(Problem::new(Code::Forbidden, detail));
     }
-    let written = call.write_unboxed(billed(&call.api, command, billing)).await?;
+
+    let origin = PurchaseOrigin::Plain { reservation: reservation.map(PrefixedId::uid), seller };
+    let whole = WholePurchase { purchase, billing, origin };
+    whole.verify_vat_id(&call).await;
+    let written = call.write_unboxed(whole.into_command(&call.api)).await?;
+
     let Answer::Order { order, .. } = &written.answer else { return Err(odd_answer(&written)) };
-    let reply = shown(&call, &written)?;
-    Ok(reply.at(format!("{ORDERS}/{}", order.id.0)))
+    Ok(shown(&call, &written)?.at(format!("{ORDERS}/{}", order.id.0)))
 }
 
 async fn place_many(mut call: Call, sent: SentBody<NewOrders<'static>>) -> ApiResult<Json<BatchView<'static>>> {
