@@ -2,6 +2,8 @@
 
 use std::io;
 
+use agora_domain::ErrorText;
+
 /// A file that cannot be imported. The message says what the user can do.
 #[derive(Debug, thiserror::Error)]
 pub enum FileError {
@@ -58,6 +60,13 @@ pub enum FileError {
 impl FileError {
     pub(crate) fn check_count(count: u64, max: u64, what: &'static str) -> Result<(), Self> {
         if count > max { Err(Self::TooMany { max, what }) } else { Ok(()) }
+    }
+}
+
+/// These messages have no translations, so each is its own key.
+impl From<FileError> for ErrorText {
+    fn from(error: FileError) -> Self {
+        Self::verbatim(error)
     }
 }
 

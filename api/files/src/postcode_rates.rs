@@ -5,7 +5,7 @@
 
 use std::{collections::BTreeMap, ops::RangeInclusive};
 
-use agora_domain::{country::Country, pricing::PostcodeRate, typed::plain_code};
+use agora_domain::{ErrorText, country::Country, pricing::PostcodeRate, typed::plain_code};
 
 use crate::{
     container::Container,
@@ -29,25 +29,44 @@ const STATES_WITH_ZEROS: [&str; 10] = ["AE", "CT", "MA", "ME", "NH", "NJ", "PR",
 const NEW_YORK_WITH_ZEROS: [u32; 3] = [501, 544, 6390];
 
 #[derive(Debug, thiserror::Error)]
+#[error("{}", self.text())]
 pub enum RateFileError {
     #[error(transparent)]
     File(#[from] FileError),
-    #[error("the file has no rates of US ZIP codes: it needs columns such as State, ZipCode and Rate")]
     NoRates,
-    #[error("row {0}: \"{1}\" is no US state such as NY")]
     State(u64, String),
-    #[error("row {0}: \"{1}\" is no ZIP code of five digits")]
     Postcode(u64, String),
-    #[error("row {0}: \"{1}\" is no rate up to 20%, such as 0.08875 or 8.875%")]
     Rate(u64, String),
-    #[error("row {0}: \"{1}\" is no priority from 0 to 99")]
     Priority(u64, String),
-    #[error("row {0} has more cells than columns: put values with a comma in quotation marks")]
     ExtraCells(u64),
-    #[error("row {0}: a tax on another tax is not supported: set Compound to 0")]
     Compound(u64),
-    #[error("row {0}: the workbook hides decimals of a number: show them all, and save it again")]
     Rounded(u64),
+}
+
+impl RateFileError {
+    pub fn text(&self) -> ErrorText {
+        let of_row = |row: &u64, key| ErrorText::new(key).with("row", row);
+        let of_value = |row, value: &str, key| of_row(row, key).with("value", value);
+        match self {
+            Self::File(error) => ErrorText::verbatim(error),
+            Self::NoRates => ErrorText::new(
+                "the file has no rates of US ZIP codes: it needs columns such as State, ZipCode and Rate",
+            ),
+            Self::State(row, value) => of_value(row, value, "row {row}: \"{value}\" is no US state such as NY"),
+            Self::Postcode(row, value) => of_value(row, value, "row {row}: \"{value}\" is no ZIP code of five digits"),
+            Self::Rate(row, value) => {
+                of_value(row, value, "row {row}: \"{value}\" is no rate up to 20%, such as 0.08875 or 8.875%")
+            }
+            Self::Priority(row, value) => of_value(row, value, "row {row}: \"{value}\" is no priority from 0 to 99"),
+            Self::ExtraCells(row) => {
+                of_row(row, "row {row} has more cells than columns: put values with a comma in quotation marks")
+            }
+            Self::Compound(row) => of_row(row, "row {row}: a tax on another tax is not supported: set Compound to 0"),
+            Self::Rounded(row) => {
+                of_row(row, "row {row}: the workbook hides decimals of a number: show them all, and save it again")
+            }
+        }
+    }
 }
 
 type RateResult<T> = Result<T, RateFileError>;

@@ -1,6 +1,8 @@
 //! Reads a table of redirects: Shopify's file, or any two columns with or without a header, as CSV,
 //! XLSX or NDJSON.
 
+use agora_domain::ErrorText;
+
 use crate::{
     container::Container,
     delimited::{Delimited, Record},
@@ -28,6 +30,13 @@ pub enum RedirectFileError {
     SeveralSheets,
     #[error("the file has more than {} rows: divide it into several files", ROWS_MAX)]
     TooManyRows,
+}
+
+/// These messages have no translations, so each is its own key.
+impl From<RedirectFileError> for ErrorText {
+    fn from(error: RedirectFileError) -> Self {
+        Self::verbatim(error)
+    }
 }
 
 #[derive(Debug)]

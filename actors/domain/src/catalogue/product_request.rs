@@ -20,7 +20,10 @@ use super::{
     variant_sale::VariantSale,
 };
 use crate::{
-    document::{AUDIT_LEVEL, BODY_BYTES_MAX, CodedRefusal, DocumentId, DocumentOperation},
+    document::{
+        AUDIT_LEVEL, BODY_BYTES_MAX, CodedRefusal, DocumentBody, DocumentId, DocumentOperation, DocumentRequest,
+        to_json,
+    },
     fields::GivenValues,
     id::{SkuId, as_text},
     json_reader::from_json,
@@ -239,6 +242,12 @@ impl ProductFields {
         }
     }
 
+    /// Returns the request that creates a product with these fields.
+    pub fn creation(&self) -> DocumentRequest {
+        let fields = to_json(self).unwrap_or_default();
+        DocumentRequest::of_kind(Product::KIND.number, None, DocumentOperation::Create(fields))
+    }
+
     /// Whether it sets own fields of the product or of a variant.
     pub fn has_own_fields(&self) -> bool {
         !self.fields.is_empty() || self.variants.iter().flatten().any(|variant| !variant.fields.is_empty())
@@ -405,7 +414,7 @@ mod tests {
 
     use super::*;
     use crate::{
-        document::{Document, DocumentBody, DocumentCommand, DocumentEvent, DocumentRequest},
+        document::{Document, DocumentCommand, DocumentEvent},
         entity::{At, Entity},
         id::Uid,
     };
@@ -458,7 +467,7 @@ mod tests {
     /// Decides a request for the product and applies it.
     fn write(document: &mut Option<Document>, operation: DocumentOperation) {
         let id = document.as_ref().map(|document| document.id);
-        let request = DocumentRequest { kind: Product::KIND.number, id, if_version: None, operation };
+        let request = DocumentRequest::of_kind(Product::KIND.number, id, operation);
         let command = DocumentCommand::Request { id: Uid(7), now_ms: 0, request };
         for event in Document::decide(document.as_ref(), &command).unwrap() {
             assert!(matches!(event, DocumentEvent::Written { .. }));

@@ -3,28 +3,25 @@
 use agora_actors::{Consistency, ReadError, ReadView};
 use agora_api_base::{
     access::{auth::Access, identity::read},
-    documents::{self, DocumentView, change, json_text, path_id, show_written},
-    endpoint::{Call, Endpoint, written_document},
+    documents::{self, DocumentView},
+    endpoint::{Call, Endpoint, NoBody, SentBody},
     forms::{FormBody, RuleWrite},
-    request::{
-        body::{Nothing, parse_or_empty},
-        headers::Reading,
-    },
+    request::headers::Reading,
     response::{
         money::MoneyView,
         page::PageView,
-        problem::{ApiResult, FieldError, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, FieldError, Problem},
         tables::catch_up,
+        typed::{Accepted, Json},
     },
 };
 use agora_domain::{
-    AUDIT_LEVEL, Command, Document, Sku, Uid,
+    AUDIT_LEVEL, Command, Document, ErrorText, Sku, Uid,
     catalogue::{
         BULK_PRODUCTS_MAX, BulkAction, BulkChange, BulkFailure, BulkResults, Category, ImportPart, Manufacturer,
         Product, ProductEdit, ProductFields, ProductStatus, RequestedSku, VariantSale,
     },
-    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
+    document::{DocumentId, DocumentRequest, ListKey},
     id::PrefixedId,
     money::Money,
     people::Permission,
@@ -52,19 +49,14 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::act(Method::POST, "/api/v2/bulk-changes/preview", "previewBulkChange", preview)
             .needs(Permission::CatalogWrite)
             .requires(Access::Shop)
-            .about("Returns what a bulk change would do now, with examples. Changes nothing.")
-            .body::<FormBody<BulkBody>>()
-            .returns::<BulkPreview>(),
+            .about("Returns what a bulk change would do now, with examples. Changes nothing."),
         Endpoint::write(Method::POST, PATH, "startBulkChange", start)
             .needs(Permission::CatalogWrite)
-            .about("Starts to change the selected products. Each is changed once, also if the leader changes.")
-            .body::<FormBody<BulkBody>>()
-            .starts::<DocumentView<BulkChange>>(),
+            .about("Starts to change the selected products. Each is changed once, also if the leader changes."),
         Endpoint::get(PATH, Access::Shop, "listBulkChanges", list_all)
             .needs(Permission::CatalogRead)
             .about("Lists bulk changes, newest first.")
-            .reads(&["limit", "cursor"])
-            .returns::<PageView<DocumentView<BulkChange>>>(),
+            .reads(&["limit", "cursor"]),
         documents::read::<BulkChange>("/api/v2/bulk-changes/{bulk_change_id}", "getBulkChange")
             .needs(Permission::CatalogRead)
             .about("Returns the progress of a bulk change, and the first products that have failed."),
@@ -76,13 +68,10 @@ pub fn endpoints() -> Vec<Endpoint> {
         )
         .needs(Permission::CatalogRead)
         .about("Lists all products that have failed in a bulk change. They are kept for 30 days.")
-        .reads(&["limit", "cursor"])
-        .returns::<PageView<BulkFailure>>(),
+        .reads(&["limit", "cursor"]),
         Endpoint::write(Method::POST, "/api/v2/bulk-changes/{bulk_change_id}/cancel", "cancelBulkChange", cancel)
             .needs(Permission::CatalogWrite)
-            .about("Stops a bulk change, unless it has ended. Products that were changed stay so.")
-            .optional_body::<Nothing>()
-            .returns::<DocumentView<BulkChange>>(),
+            .about("Stops a bulk change, unless it has ended. Products that were changed stay so."),
     ]
 }
 
@@ -166,10 +155,10 @@ async fn select(call: &Call, body: ApiResult<BulkBody>) -> ApiResult<(ProductEdi
     };
     let (page, _) = call.tables(index, matching).await?;
     if page.more {
-        let count = page.count;
-        let detail =
-            format!("the filter selects {count} products, but at most {BULK_PRODUCTS_MAX} are possible: narrow it");
-        return Err(Problem::invalid(FieldError::body("/filter", "TOO_MANY", detail)));
+        let message = ErrorText::new("the filter selects {count} products, but at most {max} are possible: narrow it")
+            .with("count", page.count)
+            .with("max", BULK_PRODUCTS_MAX);
+        return Err(Problem::invalid(FieldError::body("/filter", "TOO_MANY", message)));
     }
     Ok((change, page.ids.into_iter().map(Uid).collect()))
 }
@@ -187,16 +176,15 @@ fn failed_products(rows: &ReadView, id: DocumentId<BulkChange>) -> ApiResult<Vec
     }
 
     if products.len() < bulk.results.failed {
-        let detail = format!("the failures of {id} are no longer kept: select the products in another way");
-        return Err(Problem::invalid(FieldError::body("/failed_in", "INVALID", detail)));
+        let message = ErrorText::new("the failures of {id} are no longer kept: select the products in another way");
+        return Err(Problem::invalid(FieldError::body("/failed_in", "INVALID", message.with("id", id))));
     }
     Ok(products)
 }
 
-async fn list_failures(call: Call) -> ApiResult<Reply> {
-    let id = path_id::<BulkChange>(&call)?;
+async fn list_failures(call: Call, id: DocumentId<BulkChange>) -> ApiResult<Json<PageView<BulkFailure>>> {
     documents::find(&call.view(Reading::One).await?, id)?;
-    documents::page::<ImportPart, _>(&call, ImportPart::of(id.uid()), |_, part| failure_in(part).map(Some)).await
+    documents::page_of::<ImportPart, _>(&call, ImportPart::of(id.uid()), |_, part| failure_in(part).map(Some)).await
 }
 
 fn body_of(call: &Call, write: &RuleWrite) -> ApiResult<BulkBody> {
@@ -204,46 +192,38 @@ fn body_of(call: &Call, write: &RuleWrite) -> ApiResult<BulkBody> {
     write.read(|reader| bulk_form::read(reader, &write.given, rules.pricing.set()))
 }
 
-async fn start(mut call: Call) -> ApiResult<Reply> {
+async fn start(
+    call: Call,
+    sent: ApiResult<SentBody<FormBody<BulkBody>>>,
+) -> ApiResult<Accepted<DocumentView<BulkChange>>> {
     call.require_level(AUDIT_LEVEL)?;
-    let write = RuleWrite::receive(&mut call, None).await?;
+    let write = RuleWrite::new(&call, &sent?).await?;
     let body = body_of(&call, &write);
     // A retry gets the stored answer, even if its body is no longer valid.
     let selected = select(&call, body).await;
     let command = |_: &RuleWrite| -> ApiResult<Command> {
         let (edit, products) = selected?;
         let (bulk, parts) = BulkChange::new(edit, &products, Uid(call.api.new_trace()), call.api.shop.wall_ms());
-        let create = |kind: u16, content: String| DocumentRequest {
-            kind,
-            id: None,
-            if_version: None,
-            operation: DocumentOperation::Create(content),
-        };
-        let parts = parts.iter().map(|part| create(ImportPart::KIND.number, json_text(part)));
-        Ok(Command::Documents([create(BulkChange::KIND.number, json_text(&bulk))].into_iter().chain(parts).collect()))
+        let parts = parts.iter().map(DocumentRequest::create);
+        Ok(Command::Documents([DocumentRequest::create(&bulk)].into_iter().chain(parts).collect()))
     };
     let written = write.submit(&call, command).await?;
-    let document = written_document(&written)?;
-    let location = format!("{PATH}/{}", DocumentId::<BulkChange>::from(document.id));
-    Ok(show_written::<BulkChange>(&written, document, Success::Accepted)?.at(location))
+    Ok(documents::shown(&written)?.at(documents::location::<BulkChange>(&written, PATH)?))
 }
 
-async fn list_all(call: Call) -> ApiResult<Reply> {
-    documents::sorted_page::<BulkChange, _>(&call, ListKey::ALL, true, |_, document| {
+async fn list_all(call: Call) -> ApiResult<Json<PageView<DocumentView<BulkChange>>>> {
+    documents::sorted_page_of::<BulkChange, _>(&call, ListKey::ALL, true, |_, document| {
         DocumentView::<BulkChange>::new(document, document.index).map(Some)
     })
     .await
 }
 
-async fn cancel(mut call: Call) -> ApiResult<Reply> {
-    let id = path_id::<BulkChange>(&call)?;
-    let Nothing {} = parse_or_empty(&call.body().await?)?;
-    let written = change(&call, id, None, DocumentOperation::Perform(json_text(&BulkAction::Cancel))).await?;
-    show_written::<BulkChange>(&written, written_document(&written)?, Success::Ok)
+async fn cancel(call: Call, id: DocumentId<BulkChange>, _: NoBody) -> ApiResult<Json<DocumentView<BulkChange>>> {
+    documents::shown(&call.write(DocumentRequest::perform::<BulkChange>(id.uid(), &BulkAction::Cancel)).await?)
 }
 
-async fn preview(mut call: Call) -> ApiResult<Reply> {
-    let write = RuleWrite::receive(&mut call, None).await?;
+async fn preview(call: Call, sent: SentBody<FormBody<BulkBody>>) -> ApiResult<Json<BulkPreview>> {
+    let write = RuleWrite::new(&call, &sent).await?;
     let body = body_of(&call, &write);
     drop(write);
     let (edit, products) = select(&call, body).await?;
@@ -251,7 +231,7 @@ async fn preview(mut call: Call) -> ApiResult<Reply> {
     let (rows, rules, now_ms) = (shop.read_local()?, shop.rules()?, shop.wall_ms());
     let (index, staleness) = (rows.index(), rows.staleness());
     let rehearsal = shop.run_blocking(move || rehearse(&rows, rules.pricing.set(), &edit, &products, now_ms));
-    Ok(Reply::json(Success::Ok, &rehearsal.await.map_err(Problem::storage)??).read(index, staleness))
+    Ok(Json::new(&rehearsal.await.map_err(Problem::storage)??).read_at(index, staleness))
 }
 
 fn rehearse(

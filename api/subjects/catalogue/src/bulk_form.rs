@@ -8,6 +8,7 @@ use agora_api_base::{
     response::problem::ApiResult,
 };
 use agora_domain::{
+    ErrorText,
     catalogue::{
         BulkChange, Category, EDITED_TAGS_MAX, PRICE_CODE_CHARS_MAX, PRODUCT_CATEGORIES_MAX, PriceFormula, Product,
         ProductEdit, ProductGap, ProductStatus,
@@ -87,7 +88,8 @@ fn check_edit(reader: &mut RuleReader<'_>, edit: &ProductEdit, rules: &RuleSet) 
         ("remove_tags", edit.remove_tags.len(), EDITED_TAGS_MAX),
     ];
     for (name, count, max) in lists.into_iter().filter(|(_, count, max)| count > max) {
-        reader.wrong(format_args!("/change/{name}"), "TOO_MANY", format_args!("must have at most {max}, has {count}"));
+        let message = ErrorText::new("must have at most {max}, has {count}").with("max", max).with("count", count);
+        reader.wrong(format_args!("/change/{name}"), "TOO_MANY", message);
     }
     let has_value = edit.status.is_some() || edit.tax_class.is_some() || edit.price.is_some() || edit.changes_sales();
     if !has_value && edit.manufacturer_id.is_none() && lists.iter().all(|(_, count, _)| *count == 0) {
@@ -103,7 +105,8 @@ fn check_edit(reader: &mut RuleReader<'_>, edit: &ProductEdit, rules: &RuleSet) 
         && class != STANDARD_TAX_CLASS
         && rules.tax.classes.iter().all(|known| known.code != *class)
     {
-        reader.wrong("/change/tax_class", "NOT_FOUND", format_args!("tax class {class} does not exist"));
+        let message = ErrorText::new("{what} does not exist").with("what", format_args!("tax class {class}"));
+        reader.wrong("/change/tax_class", "NOT_FOUND", message);
     }
     if let Some(formula) = &edit.price {
         check_formula(reader, "/change/price", formula);
@@ -111,7 +114,8 @@ fn check_edit(reader: &mut RuleReader<'_>, edit: &ProductEdit, rules: &RuleSet) 
     let Some(sale) = &edit.sale else { return };
     check_formula(reader, "/change/sale/price", &sale.price);
     if let Some((start, _)) = sale.starts_at.zip(sale.ends_at).filter(|(start, end)| start >= end) {
-        reader.wrong("/change/sale/ends_at", "OUT_OF_RANGE", format_args!("must be after starts_at, {start}"));
+        let message = ErrorText::new("must be after starts_at, {start}").with("start", start);
+        reader.wrong("/change/sale/ends_at", "OUT_OF_RANGE", message);
     }
     if edit.remove_sale {
         reader.wrong("/change/remove_sale", "INVALID", "must not be sent together with sale");

@@ -8,33 +8,32 @@ use agora_actors::{
 };
 use agora_api_base::{
     access::auth::Access,
-    documents::{self, DocumentView, FieldChanges, json_text, show_written},
-    endpoint::{Call, Endpoint, written_document},
+    documents::{self, DocumentView, FieldChanges, write_expected},
+    endpoint::{Call, Endpoint, JsonBody},
     request::{
-        body::parse,
         check::Check,
         cursor::Cursor,
         fields::required,
-        headers::{Reading, if_match},
+        headers::{Expected, Reading},
         inputs::{GivenId, GivenTime, Label, List, Markdown, Omittable},
         query::Query,
     },
     response::{
         page::PageView,
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
         schema::{about, id, string},
+        typed::{Created, Json},
     },
     shared::{conditions::read_expression, own_fields::check_values},
 };
 use agora_domain::{
-    Command, Document, Uid,
+    Document, ErrorText, Uid,
     catalogue::{
         CONDITIONAL_CATEGORIES_MAX, Category, CategoryAction, CategoryStatus, DESCRIPTION_CHARS_MAX,
         ORDERED_PRODUCTS_MAX, Product, SCHEDULE_MAX, ScheduledStatus, SortedProductId,
     },
     command::NAME_CHARS_MAX,
-    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
+    document::{DocumentBody, DocumentId, DocumentRequest, ListKey},
     fields::{FieldValues, GivenValues},
     id::PrefixedId,
     people::Permission,
@@ -56,8 +55,6 @@ const TREE: &str = "categories in tree order";
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::write(Method::POST, PATH, "createCategory", create)
-            .body::<NewCategory>()
-            .creates::<DocumentView<Category>>()
             .needs(Permission::CatalogWrite)
             .about("Creates a category, at the top or below another one."),
         documents::list::<Category>(PATH, "listCategories", selected)
@@ -75,16 +72,12 @@ pub fn endpoints() -> Vec<Endpoint> {
                  what is below its older siblings.",
             )
             .reads(&["root_id", "limit", "cursor"])
-            .describes(parameter)
-            .returns::<CategoryTreePage>(),
+            .describes(parameter),
         documents::read::<Category>(ONE, "getCategory")
             .needs(Permission::CatalogRead)
             .for_one_account()
             .about("Returns a category."),
         Endpoint::write(Method::PATCH, ONE, "changeCategory", patch)
-            .versioned()
-            .body::<CategoryPatch>()
-            .returns::<DocumentView<Category>>()
             .needs(Permission::CatalogWrite)
             .about("Changes some fields of a category, if `If-Match` names its version."),
         documents::perform::<Category, _>(
@@ -217,33 +210,29 @@ impl CategoryMove {
     }
 }
 
-async fn create(mut call: Call) -> ApiResult<Reply> {
-    let given: NewCategory = parse(&call.body().await?)?;
+async fn create(call: Call, JsonBody(given): JsonBody<NewCategory>) -> ApiResult<Created<DocumentView<Category>>> {
     let values = given.fields.clone().unwrap_or_default();
     let condition = given.condition.clone();
-    let operation = DocumentOperation::Create(json_text(&given.into_body()?));
+    let request = DocumentRequest::create(&given.into_body()?);
     check_category(&call, None, &values).await?;
     check_condition(&call, None, condition).await?;
 
-    let request = DocumentRequest { kind: Category::KIND.number, id: None, if_version: None, operation };
-    let written = call.write(Command::Document(request)).await?;
-    let document = written_document(&written)?;
-    let location = format!("{PATH}/{}", CategoryId::from(document.id));
-    Ok(show_written::<Category>(&written, document, Success::Created)?.at(location))
+    documents::created(&call.write(request).await?, PATH)
 }
 
-async fn patch(mut call: Call) -> ApiResult<Reply> {
-    let id = documents::path_id::<Category>(&call)?;
-    let expected = if_match(&call.headers)?;
-    let given: CategoryPatch = parse(&call.body().await?)?;
+async fn patch(
+    call: Call,
+    id: CategoryId,
+    expected: Expected,
+    JsonBody(given): JsonBody<CategoryPatch>,
+) -> ApiResult<Json<DocumentView<Category>>> {
     let values = given.fields.0.clone().unwrap_or_default();
     let condition = given.condition.0.clone().flatten();
-    let operation = DocumentOperation::Patch(given.into_changes()?.into_json());
+    let request = DocumentRequest::patch::<Category>(id.uid(), &given.into_changes()?);
     check_category(&call, Some(id.uid()), &values).await?;
     check_condition(&call, Some(id), condition).await?;
 
-    let written = documents::change(&call, id, Some(&expected), operation).await?;
-    show_written::<Category>(&written, written_document(&written)?, Success::Ok)
+    documents::shown(&write_expected(&call, None, request, Some(&expected)).await?)
 }
 
 async fn check_condition(call: &Call, id: Option<CategoryId>, source: Option<String>) -> ApiResult<()> {
@@ -256,8 +245,8 @@ async fn check_condition(call: &Call, id: Option<CategoryId>, source: Option<Str
         let ids = conditional.take(CONDITIONAL_CATEGORIES_MAX).collect::<Result<Vec<_>, _>>()?;
         let has_room = ids.len() < CONDITIONAL_CATEGORIES_MAX || id.is_some_and(|id| ids.contains(&id));
         if !has_room {
-            let message = format!("{CONDITIONAL_CATEGORIES_MAX} categories have a condition already: remove one");
-            check.wrong("/condition", "TOO_MANY", message.as_str());
+            let message = ErrorText::new("{max} categories have a condition already: remove one");
+            check.wrong("/condition", "TOO_MANY", message.with("max", CONDITIONAL_CATEGORIES_MAX));
         }
         Ok(())
     })
@@ -273,15 +262,16 @@ fn distinct(ids: Vec<DocumentId<Product>>) -> Vec<SortedProductId> {
 /// Checks scheduled changes and sorts them by time.
 fn sorted(check: &mut Check, List(schedule): NewSchedule) -> Vec<ScheduledStatus> {
     if schedule.len() > SCHEDULE_MAX {
-        let (at, count) = (format_args!("/schedule"), schedule.len());
-        check.wrong(at, "TOO_MANY", format_args!("must have at most {SCHEDULE_MAX} changes, has {count}"));
+        let message = ErrorText::new("must have at most {max} changes, has {count}");
+        check.wrong("/schedule", "TOO_MANY", message.with("max", SCHEDULE_MAX).with("count", schedule.len()));
         return Vec::new();
     }
     let mut sorted: Vec<ScheduledStatus> = Vec::with_capacity(schedule.len());
     for (row, next) in schedule.into_iter().enumerate() {
         let Some(at) = check.read(format_args!("/schedule/{row}/at"), next.at) else { continue };
         if sorted.iter().any(|other| other.at == at) {
-            check.wrong(format_args!("/schedule/{row}/at"), "DUPLICATE", format_args!("{at} is there twice"));
+            let message = ErrorText::new("{at} is there twice").with("at", at);
+            check.wrong(format_args!("/schedule/{row}/at"), "DUPLICATE", message);
         }
         sorted.push(ScheduledStatus { at, status: next.status });
     }
@@ -313,7 +303,7 @@ struct CategoryTreePage {
     page: PageView<InTree>,
 }
 
-async fn tree(call: Call) -> ApiResult<Reply> {
+async fn tree(call: Call) -> ApiResult<Json<CategoryTreePage>> {
     let query = call.query()?;
     let limit = query.limit()?;
     let root = query.read("root_id", "the id of a category", |text| CategoryId::parse_prefixed(text).ok())?;
@@ -340,7 +330,7 @@ async fn tree(call: Call) -> ApiResult<Reply> {
             .map(|after| call.api.cursors.seal(&name, Cursor { after, index: view.index() })),
         as_of_index: view.index(),
     };
-    Ok(Reply::json(Success::Ok, &CategoryTreePage { page }).read(view.index(), view.staleness()))
+    Ok(Json::new(&CategoryTreePage { page }).read(&view))
 }
 
 /// Visits each category before those below it.

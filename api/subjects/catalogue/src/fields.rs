@@ -8,6 +8,7 @@ use agora_api_base::{
     shared::conditions::check_field,
 };
 use agora_domain::{
+    ErrorText,
     document::ListKey,
     fields::{FIELDS_MAX, OwnField},
     people::Permission,
@@ -41,7 +42,8 @@ fn checked(mut field: OwnField, reader: &mut RuleReader<'_>) -> ApiResult<OwnFie
     let active = reader.rows.own_fields()?.keys(&[field.on]);
     let is_added = !field.archived && !active.contains(&field.key);
     if is_added && active.len() >= FIELDS_MAX {
-        reader.wrong("/on", "TOO_MANY", format_args!("has {FIELDS_MAX} fields already: archive one"));
+        let message = ErrorText::new("has {max} fields already: archive one").with("max", FIELDS_MAX);
+        reader.wrong("/on", "TOO_MANY", message);
     }
 
     for texts in field.translations.values_mut() {

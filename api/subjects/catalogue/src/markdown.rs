@@ -2,12 +2,9 @@
 
 use agora_api_base::{
     access::auth::Access,
-    endpoint::{Call, Endpoint},
-    request::{body::parse, check::Check, inputs::FreeText},
-    response::{
-        problem::{ApiResult, Success},
-        reply::Reply,
-    },
+    endpoint::{Call, Endpoint, JsonBody},
+    request::{check::Check, inputs::FreeText},
+    response::{problem::ApiResult, typed::Json},
 };
 use agora_domain::{
     document::BODY_BYTES_MAX,
@@ -23,9 +20,7 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::act(Method::POST, "/api/v2/markdown/preview", "previewMarkdown", preview)
             .requires(Access::Shop)
             .needs(Permission::CatalogRead)
-            .about("Renders a formatted text as the storefront does. Stores nothing.")
-            .body::<MarkdownDraft>()
-            .returns::<MarkdownPreview>(),
+            .about("Renders a formatted text as the storefront does. Stores nothing."),
     ]
 }
 
@@ -45,10 +40,9 @@ struct MarkdownPreview {
     fault: Option<&'static str>,
 }
 
-async fn preview(mut call: Call) -> ApiResult<Reply> {
-    let MarkdownDraft { text } = parse(&call.body().await?)?;
+async fn preview(_: Call, JsonBody(draft): JsonBody<MarkdownDraft>) -> ApiResult<Json<MarkdownPreview>> {
     let mut check = Check::default();
-    let text = check.read("/text", text);
+    let text = check.read("/text", draft.text);
     let RenderedText { html, plain, fault, .. } = render(&check.done(text)?, "");
-    Ok(Reply::json(Success::Ok, &MarkdownPreview { html, plain, fault }))
+    Ok(Json::new(&MarkdownPreview { html, plain, fault }))
 }

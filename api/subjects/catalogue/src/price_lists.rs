@@ -4,25 +4,25 @@ use std::collections::BTreeSet;
 
 use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
-    documents::{self, DocumentView, FieldChanges, change, change_under, json_text, path_id, show_written},
-    endpoint::{Call, Endpoint, odd_answer},
+    documents::{self, DocumentView, FieldChanges, write_expected},
+    endpoint::{Call, Endpoint, JsonBody, SentBody},
     request::{
         as_sent::SentRequest,
         body::parse,
         check::{Check, check_window_bound},
-        headers,
+        headers::Expected,
         inputs::{GivenCurrency, GivenId, Label, List, Omittable, Ranged, UpperCode},
     },
     response::{
-        problem::{ApiResult, Success},
-        reply::Reply,
+        problem::ApiResult,
         text::Text,
         time::ShopZone,
+        typed::{Created, Json},
     },
     shared::settings::settings_in,
 };
 use agora_domain::{
-    Answer, Command, SkuId,
+    ErrorText, SkuId,
     catalogue::{LIST_CUSTOMERS_MAX, LIST_PRICES_MAX, ListPrice, PRICE_CODE_CHARS_MAX, PriceList, PriceListStatus},
     command::NAME_CHARS_MAX,
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
@@ -45,9 +45,7 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::write(Method::POST, PATH, "createPriceList", create)
             .needs(Permission::CatalogWrite)
-            .about("Creates a price list without prices. No other price list may have the same code.")
-            .body::<NewPriceList>()
-            .creates::<DocumentView<PriceList>>(),
+            .about("Creates a price list without prices. No other price list may have the same code."),
         documents::list::<PriceList>(PATH, "listPriceLists", |_| Ok(ListKey::ALL))
             .needs(Permission::CatalogRead)
             .about("Lists price lists with their prices, oldest first.")
@@ -59,16 +57,10 @@ pub fn endpoints() -> Vec<Endpoint> {
             .shows_past(crate::past::price_list),
         Endpoint::write(Method::PATCH, ONE, "changePriceList", patch)
             .needs(Permission::CatalogWrite)
-            .about("Changes a price list, but not its prices, if `If-Match` names its version.")
-            .versioned()
-            .body::<PriceListPatch>()
-            .returns::<DocumentView<PriceList>>(),
+            .about("Changes a price list, but not its prices, if `If-Match` names its version."),
         Endpoint::write(Method::PUT, "/api/v2/price-lists/{price_list_id}/prices", "replacePrices", replace_prices)
             .needs(Permission::CatalogWrite)
-            .about("Replaces all prices of a price list, if `If-Match` names its version.")
-            .versioned()
-            .body::<ListPricesBody>()
-            .returns::<DocumentView<PriceList>>(),
+            .about("Replaces all prices of a price list, if `If-Match` names its version."),
     ]
 }
 
@@ -148,7 +140,8 @@ impl PriceListBody {
         let (mut check, mut changes) = (Check::default(), FieldChanges::default());
         for (name, is_missing) in [("code", self.code.0.is_none()), ("name", self.name.0.is_none())] {
             if is_new && is_missing {
-                check.wrong(format_args!("/{name}"), "REQUIRED", format_args!("missing field `{name}`"));
+                let message = ErrorText::new("missing field `{name}`").with("name", name);
+                check.wrong(format_args!("/{name}"), "REQUIRED", message);
             }
         }
 
@@ -175,7 +168,8 @@ impl PriceListBody {
         if let (Some(start), Some(end)) = (window.starts_at, window.ends_at)
             && start >= end
         {
-            check.wrong("/ends_at", "OUT_OF_RANGE", format_args!("must be after starts_at, {start}"));
+            let message = ErrorText::new("must be after starts_at, {start}").with("start", start);
+            check.wrong("/ends_at", "OUT_OF_RANGE", message);
         }
         changes.done(check)
     }
@@ -190,8 +184,8 @@ impl ListPricesBody {
         let mut check = Check::default();
         let count = self.prices.0.len();
         if count > LIST_PRICES_MAX {
-            let message = format_args!("must have at most {LIST_PRICES_MAX}, has {count}: use several price lists");
-            check.wrong("/prices", "TOO_MANY", message);
+            let message = ErrorText::new("must have at most {max}, has {count}: use several price lists");
+            check.wrong("/prices", "TOO_MANY", message.with("max", LIST_PRICES_MAX).with("count", count));
         }
         let (mut prices, mut seen) = (Vec::new(), BTreeSet::new());
         for (row, price) in self.prices.0.into_iter().take(LIST_PRICES_MAX).enumerate() {
@@ -201,12 +195,13 @@ impl ListPricesBody {
             let price_minor = check.read(format_args!("{at}/price_minor"), price.price_minor);
             let (Some(sku_id), Some(quantity), Some(price_minor)) = (sku_id, quantity, price_minor) else { continue };
             if rows.sku(sku_id)?.is_none() {
-                check.wrong(format_args!("{at}/sku_id"), "NOT_FOUND", format_args!("SKU {sku_id} does not exist"));
+                let message = ErrorText::new("{what} does not exist").with("what", format_args!("SKU {sku_id}"));
+                check.wrong(format_args!("{at}/sku_id"), "NOT_FOUND", message);
             }
             let min_quantity = quantity.unwrap_or(1);
             if !seen.insert((sku_id, min_quantity)) {
-                let message = format_args!("there is another price of this SKU from {min_quantity} units");
-                check.wrong(format_args!("{at}"), "DUPLICATE", message);
+                let message = ErrorText::new("there is another price of this SKU from {min_quantity} units");
+                check.wrong(&at, "DUPLICATE", message.with("min_quantity", min_quantity));
             }
             prices.push(ListPrice { sku_id, min_quantity, price_minor });
         }
@@ -220,10 +215,9 @@ async fn latest_rows(call: &Call) -> ApiResult<ReadView> {
     Ok(call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?)
 }
 
-async fn create(mut call: Call) -> ApiResult<Reply> {
-    let bytes = call.body().await?;
-    let NewPriceList(body) = parse(&bytes)?;
-    let given: Value = parse(&bytes)?;
+async fn create(call: Call, sent: SentBody<NewPriceList>) -> ApiResult<Created<DocumentView<PriceList>>> {
+    let NewPriceList(body) = sent.parse()?;
+    let given: Value = parse(sent.bytes())?;
     let rows = latest_rows(&call).await?;
     let (sent, settings) = (SentRequest::find(&call, &rows, None, &given)?, settings_in(&rows, &call.api.shop)?);
     drop(rows);
@@ -231,20 +225,20 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
         Some(written) => written,
         None => {
             let operation = DocumentOperation::Create(body.into_new(&settings)?);
-            let request = DocumentRequest { kind: PriceList::KIND.number, id: None, if_version: None, operation };
-            sent.write(&call, Command::Document(request)).await?
+            sent.write(&call, DocumentRequest::of_kind(PriceList::KIND.number, None, operation).into()).await?
         }
     };
-    let Answer::Document(document) = &written.answer else { return Err(odd_answer(&written)) };
-    let location = format!("{PATH}/{}", DocumentId::<PriceList>::from(document.id));
-    Ok(show_written::<PriceList>(&written, document, Success::Created)?.at(location))
+    documents::created(&written, PATH)
 }
 
-async fn patch(mut call: Call) -> ApiResult<Reply> {
-    let (id, expected) = (path_id::<PriceList>(&call)?, headers::if_match(&call.headers)?);
-    let bytes = call.body().await?;
-    let PriceListPatch(body) = parse(&bytes)?;
-    let given: Value = parse(&bytes)?;
+async fn patch(
+    call: Call,
+    id: DocumentId<PriceList>,
+    expected: Expected,
+    sent: SentBody<PriceListPatch>,
+) -> ApiResult<Json<DocumentView<PriceList>>> {
+    let PriceListPatch(body) = sent.parse()?;
+    let given: Value = parse(sent.bytes())?;
     let rows = latest_rows(&call).await?;
     let sent = SentRequest::find(&call, &rows, Some((id.uid(), &expected)), &given)?;
     let written = match sent.answer()? {
@@ -253,20 +247,20 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
             let stored = rows.content::<PriceList>(id.uid())?;
             let window = stored.map(|list| Window { starts_at: list.starts_at, ends_at: list.ends_at });
             let changes = body.into_changes(false, window.unwrap_or_default(), &settings_in(&rows, &call.api.shop)?)?;
-            let operation = DocumentOperation::Patch(changes.into_json());
-            change_under(&call, sent.key_after_upgrade(&call), id, Some(&expected), operation).await?
+            let request = DocumentRequest::patch::<PriceList>(id.uid(), &changes);
+            write_expected(&call, sent.key_after_upgrade(&call), request, Some(&expected)).await?
         }
     };
-    let Answer::Document(document) = &written.answer else { return Err(odd_answer(&written)) };
-    show_written::<PriceList>(&written, document, Success::Ok)
+    documents::shown(&written)
 }
 
-async fn replace_prices(mut call: Call) -> ApiResult<Reply> {
-    let (id, expected) = (path_id::<PriceList>(&call)?, headers::if_match(&call.headers)?);
-    let body: ListPricesBody = parse(&call.body().await?)?;
+async fn replace_prices(
+    call: Call,
+    id: DocumentId<PriceList>,
+    expected: Expected,
+    JsonBody(body): JsonBody<ListPricesBody>,
+) -> ApiResult<Json<DocumentView<PriceList>>> {
     let prices = body.into_prices(&latest_rows(&call).await?)?;
-    let operation = DocumentOperation::Patch(json_text(&json!({"prices": prices})));
-    let written = change::<PriceList>(&call, id, Some(&expected), operation).await?;
-    let Answer::Document(document) = &written.answer else { return Err(odd_answer(&written)) };
-    show_written::<PriceList>(&written, document, Success::Ok)
+    let request = DocumentRequest::patch::<PriceList>(id.uid(), &json!({"prices": prices}));
+    documents::shown(&write_expected(&call, None, request, Some(&expected)).await?)
 }

@@ -6,10 +6,10 @@ use agora_api_base::{
     request::{headers::Reading, parameters},
     response::{
         money::MoneyView,
-        problem::{ApiResult, Code, Details, FieldError, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Details, FieldError, Problem},
         schema::{about, currency, filled_text, id, time, whole},
         time::timestamp,
+        typed::Json,
     },
 };
 use agora_domain::{
@@ -33,8 +33,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::CatalogRead)
             .about("Returns the price of a SKU for a customer, with all other prices and why they do not apply.")
             .reads(&["sku_id", "customer_id", "level", "tier", "qty", "at", "currency"])
-            .describes(parameter)
-            .returns::<ResolvedPriceView>(),
+            .describes(parameter),
     ]
 }
 
@@ -77,7 +76,7 @@ struct CandidateView {
     why: PriceReason,
 }
 
-async fn resolve(call: Call) -> ApiResult<Reply> {
+async fn resolve(call: Call) -> ApiResult<Json<ResolvedPriceView>> {
     let query = call.query()?;
     let sku_id = query.read("sku_id", "the id of a SKU", |text| SkuId::parse_prefixed(text).ok())?;
     let sku_id =
@@ -139,5 +138,5 @@ async fn resolve(call: Call) -> ApiResult<Reply> {
         return Err(Problem::new(Code::SkuNotSellable, detail).with(Details::Coded(details)));
     };
     let body = ResolvedPriceView { price: price.into(), candidates };
-    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+    Ok(Json::new(&body).read(&view))
 }

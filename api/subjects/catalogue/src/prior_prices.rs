@@ -3,20 +3,24 @@
 use agora_actors::{GuestPricing, ListedVariant};
 use agora_api_base::{
     access::auth::Access,
-    documents::{self, json_text, path_id},
-    endpoint::{Call, Endpoint},
+    documents,
+    endpoint::{Call, Endpoint, JsonBody},
     kinds::{MistakenPrice, PriceHistory},
-    request::{body::parse, check::Check, headers::Reading, inputs::Ranged},
+    request::{check::Check, headers::Reading, inputs::Ranged},
     response::{
         money::MoneyView,
-        problem::{ApiResult, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Problem},
         text::Text,
+        typed::Json,
     },
     shared::prior_prices::{OfferedPrice, PriorPrices},
 };
 use agora_domain::{
-    SkuId, catalogue::Product, document::DocumentOperation, money::AMOUNT_MINOR_MAX, people::Permission,
+    SkuId,
+    catalogue::Product,
+    document::{DocumentId, DocumentRequest},
+    money::AMOUNT_MINOR_MAX,
+    people::Permission,
 };
 use http::Method;
 use schemars::JsonSchema;
@@ -26,13 +30,10 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/products/{product_id}/prior-prices", Access::Shop, "getPriorPrices", read)
             .needs(Permission::CatalogRead)
-            .about("Returns the lowest price that each variant had for guests before its present one.")
-            .returns::<ProductPriorPrices>(),
+            .about("Returns the lowest price that each variant had for guests before its present one."),
         Endpoint::write(Method::POST, "/api/v2/skus/{sku_id}/dismiss-prior-price", "dismissPriorPrice", dismiss)
             .needs(Permission::CatalogWrite)
-            .about("Removes an earlier price that was no real offer, such as a typing error, from a SKU's history.")
-            .body::<PriceDismissal>()
-            .returns::<DismissedPrice>(),
+            .about("Removes an earlier price that was no real offer, such as a typing error, from a SKU's history."),
     ]
 }
 
@@ -65,8 +66,7 @@ struct VariantPriorPrice {
     prior_price: Option<MoneyView>,
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
-    let id = path_id::<Product>(&call)?;
+async fn read(call: Call, id: DocumentId<Product>) -> ApiResult<Json<ProductPriorPrices>> {
     let rows = call.view(Reading::One).await?;
     let document = documents::find(&rows, id)?;
     let rules = call.api.shop.rules()?;
@@ -91,17 +91,14 @@ async fn read(call: Call) -> ApiResult<Reply> {
         Ok(variants)
     });
     let variants = variants.await.map_err(Problem::storage)??;
-    Ok(Reply::json(Success::Ok, &ProductPriorPrices { variants }).read(index, staleness))
+    Ok(Json::new(&ProductPriorPrices { variants }).read_at(index, staleness))
 }
 
-async fn dismiss(mut call: Call) -> ApiResult<Reply> {
-    let sku = call.id::<SkuId>("sku_id")?;
-    let given: PriceDismissal = parse(&call.body().await?)?;
+async fn dismiss(call: Call, sku: SkuId, JsonBody(given): JsonBody<PriceDismissal>) -> ApiResult<Json<DismissedPrice>> {
     let mut check = Check::default();
     let price_minor = check.read("/price_minor", given.price_minor);
     let mistake = MistakenPrice { sku_id: sku.to_string(), price_minor: check.done(price_minor)? };
 
-    let operation = DocumentOperation::Perform(json_text(&mistake));
-    let written = documents::change::<PriceHistory>(&call, PriceHistory::id_of(sku).into(), None, operation).await?;
-    Ok(Reply::json(Success::Ok, &DismissedPrice { log_index: written.index }).written(written.index, written.replayed))
+    let written = call.write(DocumentRequest::perform::<PriceHistory>(PriceHistory::id_of(sku), &mistake)).await?;
+    Ok(Json::new(&DismissedPrice { log_index: written.index }).written(&written))
 }

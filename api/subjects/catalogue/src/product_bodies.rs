@@ -13,7 +13,7 @@ use agora_api_base::{
     response::{money::GivenMoney, problem::ApiResult, time::ShopZone},
 };
 use agora_domain::{
-    SkuId,
+    ErrorText, SkuId,
     catalogue::{
         ATTRIBUTES_MAX, Category, CompareAtKind, ContentMeasure, DESCRIPTION_CHARS_MAX, DescriptionFormat,
         Manufacturer, OPTIONS_MAX, OmittedFields, PICTURES_MAX, PRICE_CODE_CHARS_MAX, PRODUCT_CATEGORIES_MAX,
@@ -140,7 +140,8 @@ impl NewVariantSale {
             check_window_bound(check, format_args!("{at}/{name}"), text.as_deref()?, name == "ends_at", zone)
         });
         if let Some((start, _)) = starts_at.zip(ends_at).filter(|(start, end)| start >= end) {
-            check.wrong(format_args!("{at}/ends_at"), "OUT_OF_RANGE", format_args!("must be after starts_at, {start}"));
+            let message = ErrorText::new("must be after starts_at, {start}").with("start", start);
+            check.wrong(format_args!("{at}/ends_at"), "OUT_OF_RANGE", message);
         }
         Some(VariantSale { price: check.read(format_args!("{at}/price"), self.price.clone())?, starts_at, ends_at })
     }
@@ -206,7 +207,7 @@ impl ProductBody {
     pub fn into_new(mut self) -> ApiResult<ProductFields> {
         let mut check = Check::default();
         if self.title.0.is_none() {
-            check.wrong("/title", "REQUIRED", "missing field `title`");
+            check.wrong("/title", "REQUIRED", ErrorText::new("missing field `{name}`").with("name", "title"));
         }
         // Without options, no variant can have a value for one.
         self.options.0.get_or_insert_default();
@@ -305,11 +306,10 @@ fn checked_slug(check: &mut Check, slug: String) -> String {
     let right = slug_of(&slug);
     if right.is_empty() || right != slug {
         let example = if right.is_empty() { "green-tea" } else { &right };
-        let message = format_args!(
-            "must have 1 to {SLUG_CHARS_MAX} letters and digits in lower case, with a hyphen between words, such as \
-             {example}"
+        let message = ErrorText::new(
+            "must have 1 to {max} letters and digits in lower case, with a hyphen between words, such as {example}",
         );
-        check.wrong("/slug", "INVALID", message);
+        check.wrong("/slug", "INVALID", message.with("max", SLUG_CHARS_MAX).with("example", example));
     }
     slug
 }
@@ -345,7 +345,9 @@ fn variants_of(
         let count = values.0.len();
         let keeps_values = omitted.get(row).is_some_and(|omitted| omitted.options);
         if let Some(options) = options.filter(|options| options.len() != count && !keeps_values) {
-            let message = format_args!("must have one value for each of the {} options, has {count}", options.len());
+            let message = ErrorText::new("must have one value for each of the {options} options, has {count}")
+                .with("options", options.len())
+                .with("count", count);
             check.wrong(format_args!("{at}/options"), "WRONG_LENGTH", message);
         }
         let values = values.limited(check, format_args!("{at}/options"));
@@ -395,7 +397,7 @@ fn sku_of(check: &mut Check, at: &str, variant: &mut VariantBody) -> Option<Requ
     match (variant.sku_id.take(), variant.code.take()) {
         (Some(id), None) => {
             if variant.on_hand.is_some() {
-                let message = format_args!("is only for a new SKU: change the stock with POST /api/v2/stock/adjust");
+                let message = "is only for a new SKU: change the stock with POST /api/v2/stock/adjust";
                 check.wrong(format_args!("{at}/on_hand"), "INVALID", message);
             }
             let id = check.read(format_args!("{at}/sku_id"), id)?;
@@ -410,8 +412,8 @@ fn sku_of(check: &mut Check, at: &str, variant: &mut VariantBody) -> Option<Requ
             Some(RequestedSku::New { code, price: price??, on_hand_units })
         }
         _ => {
-            let message = format_args!("must have either `sku_id`, or `code` and `price` of a new SKU");
-            check.wrong(format_args!("{at}"), "REQUIRED", message);
+            let message = "must have either `sku_id`, or `code` and `price` of a new SKU";
+            check.wrong(at, "REQUIRED", message);
             None
         }
     }

@@ -4,24 +4,23 @@ use std::collections::BTreeSet;
 
 use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
-    documents::{self, json_text, path_id, show_written},
-    endpoint::{Call, Endpoint, written_document},
+    documents,
+    endpoint::{Call, Endpoint, OptionalBody},
     request::{
         as_sent::SentRequest,
-        body::parse_or_empty,
         check::Check,
         inputs::{Label, Omittable},
     },
     response::{
-        problem::{ApiResult, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Problem},
+        typed::Created,
     },
 };
 use agora_domain::{
-    AUDIT_LEVEL, Command,
+    AUDIT_LEVEL,
     catalogue::{Product, ProductFields, RequestedSku, RequestedVariant, Translation},
     command::{CODE_CHARS_MAX, NAME_CHARS_MAX},
-    document::{CodedRefusal, DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
+    document::{CodedRefusal, DocumentId},
     id::PrefixedId,
     people::Permission,
 };
@@ -30,7 +29,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::json;
 
-use crate::{product_view::ProductView, products::PATH};
+use crate::{product_view::ProductView, products::created};
 
 /// The highest number that is appended to a code.
 const COPIES_MAX: usize = 1_000;
@@ -42,9 +41,7 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::write(Method::POST, "/api/v2/products/{product_id}/duplicate", "duplicateProduct", duplicate)
             .needs(Permission::CatalogWrite)
-            .about("Creates a draft like a product, with new SKUs that have no stock, barcodes or sale prices.")
-            .optional_body::<ProductCopy>()
-            .creates::<ProductView>(),
+            .about("Creates a draft like a product, with new SKUs that have no stock, barcodes or sale prices."),
     ]
 }
 
@@ -56,11 +53,13 @@ struct ProductCopy {
     title: Omittable<Label<NAME_CHARS_MAX>>,
 }
 
-async fn duplicate(mut call: Call) -> ApiResult<Reply> {
-    let id = path_id::<Product>(&call)?;
-    let ProductCopy { title } = parse_or_empty(&call.body().await?)?;
+async fn duplicate(
+    call: Call,
+    id: DocumentId<Product>,
+    OptionalBody(given): OptionalBody<ProductCopy>,
+) -> ApiResult<Created<ProductView>> {
     let mut check = Check::default();
-    let title = check.value("/title", title);
+    let title = check.value("/title", given.title);
     let title = check.done(Some(title))?;
     call.require_level(AUDIT_LEVEL)?;
     let rows = call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?;
@@ -81,14 +80,10 @@ async fn duplicate(mut call: Call) -> ApiResult<Reply> {
             });
         }
         drop(rows);
-        let operation =
-            DocumentOperation::Create(json_text(&ProductFields { title: title.or(fields.title), ..fields }));
-        let request = DocumentRequest { kind: Product::KIND.number, id: None, if_version: None, operation };
-        call.write_under(sent.key, Command::Document(request)).await?
+        let copy = ProductFields { title: title.or(fields.title), ..fields };
+        call.write_under(sent.key, copy.creation()).await?
     };
-    let document = written_document(&written)?;
-    let location = format!("{PATH}/{}", DocumentId::<Product>::from(document.id));
-    Ok(show_written::<Product>(&written, document, Success::Created)?.at(location))
+    created(&written)
 }
 
 fn copy_of(rows: &ReadView, product: &Product) -> ApiResult<ProductFields> {

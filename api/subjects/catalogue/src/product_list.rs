@@ -10,9 +10,9 @@ use agora_api_base::{
     request::{cursor::Cursor, headers::Reading, parameters, query::Query},
     response::{
         page::{CountView, CountedPageView, PageView, is_counted},
-        problem::{ApiResult, Code, FieldError, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, FieldError, Problem},
         schema::{about, id, of, one_of},
+        typed::Json,
     },
 };
 use agora_domain::{
@@ -56,8 +56,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             "limit",
             "cursor",
         ])
-        .describes(parameter)
-        .returns::<CountedPageView<ProductView>>();
+        .describes(parameter);
     vec![endpoint]
 }
 
@@ -179,7 +178,7 @@ fn cursor_name(filter: &ProductFilter, sorting: &str) -> String {
     format!("products ProductFilter {{ {fields} }} {sorting}{gap}")
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
+async fn list(call: Call) -> ApiResult<Json<CountedPageView<ProductView>>> {
     let query = call.query()?;
     let (limit, is_counted, filter) = (query.limit()?, is_counted(&query)?, read_filter(&query)?);
     // The texts are part of the cursors that the previous release has made.
@@ -226,7 +225,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
             as_of_index: index,
         };
         let body = CountedPageView { page, count: selected.count.filter(|_| is_counted) };
-        ApiResult::Ok(Reply::json(Success::Ok, &body))
+        ApiResult::Ok(Json::new(&body))
     });
-    Ok(page.await.map_err(Problem::storage)??.read(index, staleness))
+    Ok(page.await.map_err(Problem::storage)??.read_at(index, staleness))
 }

@@ -10,10 +10,10 @@ use agora_api_base::{
     response::{
         money::MoneyView,
         page::{CountView, CountedPageView, PageView, is_counted},
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
         schema::{about, id},
         text::Text,
+        typed::Json,
     },
     shared::product_search::ProductSearch,
 };
@@ -54,8 +54,7 @@ pub fn endpoints() -> Vec<Endpoint> {
                 "limit",
                 "cursor",
             ])
-            .describes(parameter)
-            .returns::<FoundProductsView>(),
+            .describes(parameter),
     ]
 }
 
@@ -199,7 +198,7 @@ async fn run(search: ProductSearch, call: &Call) -> ApiResult<(FoundPage, u64)> 
     Err(Problem::new(Code::Internal, "the last chunk has left prices outdated"))
 }
 
-async fn search(call: Call) -> ApiResult<Reply> {
+async fn search(call: Call) -> ApiResult<Json<FoundProductsView>> {
     let query = call.query()?;
     let (limit, is_counted) = (query.limit()?, is_counted(&query)?);
     let category = query.read_given("category", "a category id such as cat_01…", |text| {
@@ -253,5 +252,5 @@ async fn search(call: Call) -> ApiResult<Reply> {
         facets: has_facets.then(|| facets.into_iter().map(FacetView::from).collect()),
         second_try,
     };
-    Ok(Reply::json(Success::Ok, &body).read(index, rows.staleness()))
+    Ok(Json::new(&body).read_at(index, rows.staleness()))
 }

@@ -3,30 +3,30 @@
 use agora_actors::{Consistency, GuestPricing, ReadView, Written, spawn_blocking};
 use agora_api_base::{
     access::auth::Access,
-    documents::{change, change_under, json_text, path_id, show_written},
-    endpoint::{Call, Endpoint, odd_answer},
+    documents::{self, write_expected},
+    endpoint::{Call, Endpoint, JsonBody, NoBody},
     request::{
-        body::{Nothing, parse, parse_or_empty},
         check::Check,
-        headers::{self, Expected, NO_VERSION, Reading},
+        headers::{Expected, NO_VERSION, Reading},
         parameters,
     },
     response::{
-        problem::{ApiResult, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Problem},
         time::ShopZone,
+        typed::{Created, Json, TypedReply},
     },
     shared::{opening_stock::check_opening_stock, settings::settings_in},
 };
 use agora_domain::{
-    Answer, Command, Document, KeyRef,
+    Command, Document, KeyRef,
     catalogue::{DescriptionFormat, OmittedFields, Product, ProductAction, ProductFields},
-    document::{AUDIT_LEVEL, DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
+    document::{AUDIT_LEVEL, DocumentBody, DocumentId, DocumentRequest},
     id::PrefixedId,
     markdown,
     people::Permission,
 };
 use http::Method;
+use serde::Serialize;
 use serde_json::Value;
 
 use crate::{
@@ -40,39 +40,32 @@ const ONE: &str = "/api/v2/products/{product_id}";
 
 pub fn endpoints() -> Vec<Endpoint> {
     let action = |path: &'static str, operation: &'static str, action: fn() -> ProductAction| {
-        Endpoint::write(Method::POST, path, operation, move |call: Call| perform(call, action()))
-            .optional_body::<Nothing>()
+        Endpoint::write(Method::POST, path, operation, move |call: Call, id: DocumentId<Product>, _: NoBody| {
+            perform(call, id, action())
+        })
     };
     vec![
         Endpoint::write(Method::POST, PATH, "createProduct", create)
             .needs(Permission::CatalogWrite)
-            .about("Creates a product, and the SKUs of its variants that have a code instead of an id.")
-            .body::<NewProduct>()
-            .creates::<ProductView>(),
+            .about("Creates a product, and the SKUs of its variants that have a code instead of an id."),
         Endpoint::get(ONE, Access::Shop, "getProduct", read)
             .needs(Permission::CatalogRead)
             .for_one_account()
             .about("Returns a product by its id or its slug.")
             .reads(&["as_of"])
             .shows_past(|call, past| named(call, past.rows()).and_then(|present| crate::past::product(past, present)))
-            .describes(parameter)
-            .returns::<ProductView>(),
+            .describes(parameter),
         Endpoint::write(Method::PATCH, ONE, "changeProduct", patch)
             .needs(Permission::CatalogWrite)
-            .about("Changes some fields of a product, and the prices of its SKUs, if `If-Match` names its version.")
-            .versioned()
-            .body::<ProductPatch>()
-            .returns::<ProductView>(),
+            .about("Changes some fields of a product, and the prices of its SKUs, if `If-Match` names its version."),
         action("/api/v2/products/{product_id}/publish", "publishProduct", || ProductAction::Publish)
             .needs(Permission::CatalogWrite)
-            .about("Shows a product to customers. Its SKUs that were for sale before it was archived are so again.")
-            .returns::<ProductView>(),
+            .about("Shows a product to customers. Its SKUs that were for sale before it was archived are so again."),
         action("/api/v2/products/{product_id}/archive", "archiveProduct", || ProductAction::Archive {
             paused_variants: Vec::new(),
         })
         .needs(Permission::CatalogWrite)
-        .about("Takes a product with all its SKUs off sale.")
-        .returns::<ProductView>(),
+        .about("Takes a product with all its SKUs off sale."),
     ]
 }
 
@@ -80,9 +73,13 @@ fn parameter(name: &str) -> Option<Value> {
     (name == "product_id").then(|| parameters::like("longjing-green-tea", "The id or the slug of the product."))
 }
 
-fn show(written: &Written, success: Success) -> ApiResult<(Reply, DocumentId<Product>)> {
-    let Answer::Document(document) = &written.answer else { return Err(odd_answer(written)) };
-    Ok((show_written::<Product>(written, document, success)?, document.id.into()))
+/// Responds with the product as it is stored, without the fields of a [`ProductView`] that only reads have.
+pub fn shown<const STATUS: u16>(written: &Written) -> ApiResult<TypedReply<ProductView, STATUS>> {
+    Ok(TypedReply::unchecked(documents::shown::<Product, STATUS>(written)?.into()))
+}
+
+pub fn created(written: &Written) -> ApiResult<Created<ProductView>> {
+    Ok(shown(written)?.at(documents::location::<Product>(written, PATH)?))
 }
 
 fn shop_zone(call: &Call) -> ApiResult<ShopZone> {
@@ -90,22 +87,20 @@ fn shop_zone(call: &Call) -> ApiResult<ShopZone> {
     Ok(ShopZone::named(settings.time_zone.as_deref()))
 }
 
-async fn create(mut call: Call) -> ApiResult<Reply> {
-    let NewProduct(body) = parse(&call.body().await?)?;
+async fn create(call: Call, JsonBody(NewProduct(body)): JsonBody<NewProduct>) -> ApiResult<Created<ProductView>> {
     let sales = body.sales(|| shop_zone(&call))?;
     let fields = ProductFields { sales, ..body.into_new()? };
     check_product(&call, None, &fields).await?;
     check_opening_stock(&call, &fields).await?;
-    let operation = DocumentOperation::Create(json_text(&fields));
-    let request = DocumentRequest { kind: Product::KIND.number, id: None, if_version: None, operation };
-    let written = call.write(Command::Document(request)).await?;
-    let (reply, id) = show(&written, Success::Created)?;
-    Ok(reply.at(format!("{PATH}/{id}")))
+    created(&call.write(fields.creation()).await?)
 }
 
-async fn patch(mut call: Call) -> ApiResult<Reply> {
-    let (id, expected) = (path_id::<Product>(&call)?, headers::if_match(&call.headers)?);
-    let ProductPatch(body) = parse(&call.body().await?)?;
+async fn patch(
+    call: Call,
+    id: DocumentId<Product>,
+    expected: Expected,
+    JsonBody(ProductPatch(body)): JsonBody<ProductPatch>,
+) -> ApiResult<Json<ProductView>> {
     let sales = body.sales(|| shop_zone(&call))?;
     let (fields, omitted) = body.into_changes(call.has_annotation())?;
     let fields = ProductFields { sales, ..fields };
@@ -113,15 +108,15 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
     check_opening_stock(&call, &fields).await?;
     check_kept_format(&call, id, &expected, &fields).await?;
     // The fingerprint is the same in every release, and only a leader of this one knows `omitted`.
-    let key = call.key(&patch_command(id, expected.fingerprint(), json_text(&fields)))?;
+    let key = call.key(&patch_command(id, expected.fingerprint(), &fields))?;
     let is_complete = omitted.iter().all(|omitted| *omitted == OmittedFields::default());
     let fields = if is_complete { fields } else { ProductFields { omitted, ..fields } };
     let written = if is_complete || call.require_level(AUDIT_LEVEL).is_ok() {
-        change_under(&call, Some(key), id, Some(&expected), DocumentOperation::Patch(json_text(&fields))).await?
+        write_expected(&call, Some(key), DocumentRequest::patch::<Product>(id.uid(), &fields), Some(&expected)).await?
     } else {
         merge_variants(&call, key, id, &expected, fields).await?
     };
-    Ok(show(&written, Success::Ok)?.0)
+    shown(&written)
 }
 
 /// Checks a description that is Markdown only because the stored one is.
@@ -140,14 +135,13 @@ async fn check_kept_format(
     };
     let mut check = Check::default();
     if stored.read::<Product>()?.description_format == DescriptionFormat::Markdown {
-        check.wrong("/description", "INVALID", format_args!("{advice}"));
+        check.wrong("/description", "INVALID", advice);
     }
     Ok(check.done(Some(()))?)
 }
 
-fn patch_command(id: DocumentId<Product>, version: u64, patch: String) -> Command {
-    let (kind, operation) = (Product::KIND.number, DocumentOperation::Patch(patch));
-    Command::Document(DocumentRequest { kind, id: Some(id.uid()), if_version: Some(version), operation })
+fn patch_command(id: DocumentId<Product>, version: u64, patch: &impl Serialize) -> Command {
+    DocumentRequest::patch::<Product>(id.uid(), patch).if_version(version).into()
 }
 
 /// Submits a change with omitted fields before the upgrade is finished. The leader receives complete
@@ -165,17 +159,14 @@ async fn merge_variants(
     let Some(stored) = stored.filter(|stored| stored.version == version) else {
         // The leader refuses it with 404 or 412, or has the response to an earlier attempt. If the
         // product reaches the version in between, the invalid patch fails and can be retried.
-        return call.write_under(key, patch_command(id, version, "null".to_owned())).await;
+        return call.write_under(key, patch_command(id, version, &Value::Null)).await;
     };
     fields.keep_omitted(&stored.read()?);
-    call.write_under(key, patch_command(id, version, json_text(&fields))).await
+    call.write_under(key, patch_command(id, version, &fields)).await
 }
 
-async fn perform(mut call: Call, action: ProductAction) -> ApiResult<Reply> {
-    let id = path_id::<Product>(&call)?;
-    let Nothing {} = parse_or_empty(&call.body().await?)?;
-    let written = change::<Product>(&call, id, None, DocumentOperation::Perform(json_text(&action))).await?;
-    Ok(show(&written, Success::Ok)?.0)
+async fn perform(call: Call, id: DocumentId<Product>, action: ProductAction) -> ApiResult<Json<ProductView>> {
+    shown(&call.write(DocumentRequest::perform::<Product>(id.uid(), &action)).await?)
 }
 
 /// Returns the product whose id or slug is in the path.
@@ -190,15 +181,14 @@ fn named(call: &Call, view: &ReadView) -> ApiResult<Document> {
 }
 
 /// The response depends on the stock, too, so it is never `304 Not Modified`.
-async fn read(call: Call) -> ApiResult<Reply> {
+async fn read(call: Call) -> ApiResult<Json<ProductView>> {
     let view = call.view(Reading::One).await?;
     let document = named(&call, &view)?;
     let shop = call.api.shop.clone();
     // A product can have hundreds of variants, and the threads of requests also decide orders.
-    let reply = spawn_blocking(move || -> ApiResult<Reply> {
+    let reply = spawn_blocking(move || -> ApiResult<Json<ProductView>> {
         let pricing = GuestPricing::new(shop.rules()?, &view, shop.wall_ms())?;
-        let reply = Reply::json(Success::Ok, &ProductView::read(&view, &pricing, &document)?).version(document.version);
-        Ok(reply.read(view.index(), view.staleness()))
+        Ok(Json::new(&ProductView::read(&view, &pricing, &document)?).version(document.version).read(&view))
     });
     reply.await.map_err(Problem::storage)?
 }

@@ -10,8 +10,8 @@ use agora_api_base::{
     response::{
         page::PageView,
         problem::ApiResult,
-        reply::Reply,
         schema::{about, string},
+        typed::Json,
     },
     shared::redirects::redirect_target,
 };
@@ -29,8 +29,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::SettingsRead)
             .about("Lists redirects, newest first.")
             .reads(&["limit", "cursor", "q"])
-            .describes(|name| (name == "q").then(|| about(string(), "A part of either address.")))
-            .returns::<PageView<DocumentView<Redirect>>>(),
+            .describes(|name| (name == "q").then(|| about(string(), "A part of either address."))),
         documents::read::<Redirect>(ONE, "getRedirect").needs(Permission::SettingsRead).about("Returns a redirect."),
         routes::patch(&FORM, ONE, "changeRedirect")
             .needs(Permission::SettingsWrite)
@@ -49,12 +48,12 @@ fn checked(Redirect { from, to }: Redirect, reader: &mut RuleReader<'_>) -> ApiR
     Ok(redirect)
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
+async fn list(call: Call) -> ApiResult<Json<PageView<DocumentView<Redirect>>>> {
     let text = call.query()?.get("q").unwrap_or_default().trim().to_lowercase();
     let show = |_: &ReadView, document: &Document| {
         let redirect: Redirect = document.read()?;
         let is_wanted = redirect.from.contains(&text) || redirect.to.to_lowercase().contains(&text);
         Ok(is_wanted.then(|| DocumentView::with(redirect, document, document.index)))
     };
-    documents::sorted_page::<Redirect, _>(&call, ListKey::ALL, true, show).await
+    documents::sorted_page_of::<Redirect, _>(&call, ListKey::ALL, true, show).await
 }

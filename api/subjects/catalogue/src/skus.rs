@@ -3,9 +3,8 @@
 use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
     access::auth::Access,
-    endpoint::{Call, Endpoint, odd_answer},
+    endpoint::{Call, Endpoint, JsonBody, odd_answer},
     request::{
-        body::parse,
         check::Check,
         cursor::Cursor,
         headers::{self, Expected, NO_VERSION, Reading},
@@ -14,9 +13,9 @@ use agora_api_base::{
     response::{
         money::GivenMoney,
         page::PageView,
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
         schema::{about, filled_text},
+        typed::{Created, Json},
     },
     shared::sku_view::SkuView,
 };
@@ -36,32 +35,22 @@ const LIST: &str = "skus";
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::write(Method::POST, "/api/v2/skus", "createSku", create).needs(Permission::CatalogWrite)
-            .about("Creates a SKU without stock. No other SKU may have the same code.")
-            .body::<NewSku>()
-            .creates::<SkuView>(),
+            .about("Creates a SKU without stock. No other SKU may have the same code."),
         Endpoint::get("/api/v2/skus", Access::Shop, "listSkus", list).needs(Permission::CatalogRead).for_one_account()
             .about("Lists SKUs, oldest first.")
-            .reads(&["external_id", "limit", "cursor"])
-            .returns::<PageView<SkuView>>(),
+            .reads(&["external_id", "limit", "cursor"]),
         Endpoint::get("/api/v2/skus/{sku_id}", Access::Shop, "getSku", read).needs(Permission::CatalogRead).for_one_account()
             .about("Returns a SKU.")
             .reads(&["as_of"])
-            .shows_past(crate::past::sku)
-            .returns::<SkuView>(),
+            .shows_past(crate::past::sku),
         Endpoint::write(Method::PATCH, "/api/v2/skus/{sku_id}", "changeSku", change).needs(Permission::CatalogWrite)
-            .about("Changes the name, the price, `sellable` or `listed` of a SKU, if `If-Match` names its current version.")
-            .versioned()
-            .body::<SkuPatch>()
-            .returns::<SkuView>(),
+            .about("Changes the name, the price, `sellable` or `listed` of a SKU, if `If-Match` names its current version."),
         Endpoint::write(Method::POST, "/api/v2/skus/{sku_id}/change-code", "changeSkuCode", change_code).needs(Permission::CatalogWrite)
             .about("Gives a SKU another code. Orders keep the former one, and imports still find the SKU by it.")
-            .body::<NewSkuCode>()
-            .may_fail_with(&[Code::DuplicateExternalId])
-            .returns::<SkuView>(),
+            .may_fail_with(&[Code::DuplicateExternalId]),
         Endpoint::get("/api/v2/skus/by-code/{code}", Access::Shop, "getSkuByCode", by_code).needs(Permission::CatalogRead).for_one_account()
             .about("Returns the SKU with the given code.")
-            .describes(parameter)
-            .returns::<SkuView>(),
+            .describes(parameter),
     ]
 }
 
@@ -122,19 +111,19 @@ impl SkuPatch {
     }
 }
 
-async fn create(mut call: Call) -> ApiResult<Reply> {
-    let body = call.body().await?;
-    let written = call.write(parse::<NewSku>(&body)?.into_command()?).await?;
+async fn create(call: Call, JsonBody(given): JsonBody<NewSku>) -> ApiResult<Created<SkuView>> {
+    let written = call.write(given.into_command()?).await?;
     let Answer::Sku(sku) = &written.answer else { return Err(odd_answer(&written)) };
-    let reply = Reply::json(Success::Created, &SkuView::new(sku, written.index).listed(Some(true)));
-    Ok(reply.version(sku.version).at(format!("/api/v2/skus/{}", sku.id)).written(written.index, written.replayed))
+    let reply = Created::new(&SkuView::new(sku, written.index).listed(Some(true)));
+    Ok(reply.version(sku.version).at(format!("/api/v2/skus/{}", sku.id)).written(&written))
 }
 
-async fn change(mut call: Call) -> ApiResult<Reply> {
-    let sku = call.id::<SkuId>("sku_id")?;
-    let expected = headers::if_match(&call.headers)?;
-    let body = call.body().await?;
-    let given = parse::<SkuPatch>(&body)?;
+async fn change(
+    call: Call,
+    sku: SkuId,
+    expected: Expected,
+    JsonBody(given): JsonBody<SkuPatch>,
+) -> ApiResult<Json<SkuView>> {
     let listed = given.listed.0;
     let mut command = given.into_command(sku, expected.fingerprint(), call.has_annotation())?;
     let key = call.key(&command)?;
@@ -143,8 +132,8 @@ async fn change(mut call: Call) -> ApiResult<Reply> {
     }
     let written = call.write_under(key, command).await?;
     let Answer::Sku(sku) = &written.answer else { return Err(odd_answer(&written)) };
-    let reply = Reply::json(Success::Ok, &SkuView::new(sku, written.index).listed(listed));
-    Ok(reply.version(sku.version).written(written.index, written.replayed))
+    let reply = Json::new(&SkuView::new(sku, written.index).listed(listed));
+    Ok(reply.version(sku.version).written(&written))
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -154,17 +143,13 @@ struct NewSkuCode {
     sku_code: Label<CODE_CHARS_MAX>,
 }
 
-async fn change_code(mut call: Call) -> ApiResult<Reply> {
-    let sku = call.id::<SkuId>("sku_id")?;
-    let given: NewSkuCode = parse(&call.body().await?)?;
+async fn change_code(call: Call, sku: SkuId, JsonBody(given): JsonBody<NewSkuCode>) -> ApiResult<Json<SkuView>> {
     let mut check = Check::default();
     let code = check.value("/sku_code", given.sku_code);
 
     let written = call.write(check.done(Some(Command::RecodeSku { sku, code }))?).await?;
     let Answer::Sku(sku) = &written.answer else { return Err(odd_answer(&written)) };
-    Ok(Reply::json(Success::Ok, &SkuView::new(sku, written.index))
-        .version(sku.version)
-        .written(written.index, written.replayed))
+    Ok(Json::new(&SkuView::new(sku, written.index)).version(sku.version).written(&written))
 }
 
 /// Returns the one version that the shop compares with the current one. For a list or `*` it is the
@@ -179,33 +164,32 @@ async fn version_to_expect(call: &Call, sku: SkuId, expected: &Expected) -> ApiR
     Ok(expected.choose(current))
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
-    let id = call.id::<SkuId>("sku_id")?;
+async fn read(call: Call, id: SkuId) -> ApiResult<Json<SkuView>> {
     let view = call.view(Reading::One).await?;
     let sku = view.sku(id)?.ok_or_else(|| Problem::not_found(SkuId::KIND, id.to_string()))?;
-    Ok(show(&call, &view, &sku)?.read(view.index(), view.staleness()))
+    Ok(show(&call, &view, &sku)?.read(&view))
 }
 
-async fn by_code(call: Call) -> ApiResult<Reply> {
+async fn by_code(call: Call) -> ApiResult<Json<SkuView>> {
     let code = call.param("code");
     let view = call.view(Reading::One).await?;
     let sku = view.sku_by_code(code)?;
     let sku = sku.ok_or_else(|| Problem::not_found("SKU with the code", code.chars().take(80).collect::<String>()))?;
-    Ok(show(&call, &view, &sku)?.read(view.index(), view.staleness()))
+    Ok(show(&call, &view, &sku)?.read(&view))
 }
 
-fn show(call: &Call, view: &ReadView, sku: &Sku) -> ApiResult<Reply> {
+fn show(call: &Call, view: &ReadView, sku: &Sku) -> ApiResult<Json<SkuView>> {
     if headers::has_already(&call.headers, sku.version) {
-        return Ok(Reply::not_modified(sku.version));
+        return Ok(Json::not_modified(sku.version));
     }
-    Ok(Reply::json(Success::Ok, &stored(view, sku)?).version(sku.version))
+    Ok(Json::new(&stored(view, sku)?).version(sku.version))
 }
 
 fn stored(view: &ReadView, sku: &Sku) -> ApiResult<SkuView> {
     Ok(SkuView::new(sku, sku.index).listed(Some(view.is_listed(sku.id)?)))
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
+async fn list(call: Call) -> ApiResult<Json<PageView<SkuView>>> {
     let query = call.query()?;
     let limit = query.limit()?;
     let cursor = call.cursor(&query, LIST)?;
@@ -219,5 +203,5 @@ async fn list(call: Call) -> ApiResult<Reply> {
         next_cursor: last.map(|after| call.api.cursors.seal(LIST, Cursor { after, index: view.index() })),
         as_of_index: view.index(),
     };
-    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+    Ok(Json::new(&body).read(&view))
 }

@@ -5,30 +5,30 @@ use std::collections::BTreeSet;
 use agora_actors::ReadView;
 use agora_api_base::{
     access::auth::Access,
-    documents::{self, DeletedView, json_text},
-    endpoint::{Call, Endpoint},
+    documents::{self, DeletedView, write_expected},
+    endpoint::{Call, Endpoint, SentBody},
     forms::{
         Form, NewBody, RuleWrite,
         replace::{self, ReplacedView},
     },
     request::{
-        headers::{self, Reading},
+        headers::{Expected, Reading},
         inputs::Markdown,
         parameters,
     },
     response::{
         page::PageView,
-        problem::{ApiResult, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Problem},
         schema::{self, about, one_of},
+        typed::Json,
     },
 };
 use agora_domain::{
-    Command, Document, Uid,
+    Document, Uid,
     catalogue::{Category, DescriptionFormat, Product, Translation},
     check::Check,
     command::NAME_CHARS_MAX,
-    document::{BODY_BYTES_MAX, DocumentBody, DocumentId, DocumentOperation, ListKey},
+    document::{BODY_BYTES_MAX, DocumentBody, DocumentId, DocumentRequest, ListKey},
     id::PrefixedId,
     people::Permission,
     shop::ShopLanguage,
@@ -49,23 +49,16 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get("/api/v2/translations/{language}", Access::Shop, "listTranslations", list)
             .needs(Permission::CatalogRead)
             .about("Lists all products or categories, newest first, with the state of their translation.")
-            .reads(&["object", "status", "limit", "cursor"])
-            .returns::<PageView<TranslationState>>(),
+            .reads(&["object", "status", "limit", "cursor"]),
         Endpoint::get(ONE, Access::Shop, "getTranslation", read)
             .needs(Permission::CatalogRead)
-            .about("Returns a translation beside its original. One that is missing has the version 0.")
-            .returns::<ReplacedView<Translation, Option<BesideOriginal>>>(),
+            .about("Returns a translation beside its original. One that is missing has the version 0."),
         Endpoint::write(Method::PUT, ONE, "replaceTranslation", put)
             .needs(Permission::CatalogWrite)
-            .about("Creates or replaces a translation, if `If-Match` names its version.")
-            .versioned()
-            .body::<NewBody<Translation>>()
-            .returns::<ReplacedView<Translation, Option<BesideOriginal>>>(),
+            .about("Creates or replaces a translation, if `If-Match` names its version."),
         Endpoint::write(Method::DELETE, ONE, "deleteTranslation", delete)
             .needs(Permission::CatalogWrite)
-            .about("Deletes a translation, so that buyers see the original.")
-            .versioned()
-            .returns::<DeletedView>(),
+            .about("Deletes a translation, so that buyers see the original."),
     ];
     endpoints.map(|endpoint| endpoint.describes(parameter)).into()
 }
@@ -79,6 +72,8 @@ fn parameter(name: &str) -> Option<Value> {
         _ => return None,
     })
 }
+
+type TranslationView = ReplacedView<Translation, Option<BesideOriginal>>;
 
 #[derive(Serialize, JsonSchema)]
 struct BesideOriginal {
@@ -261,7 +256,7 @@ fn id_text(document: &Document) -> String {
     format!("{}{}", kind.id_prefix, document.id)
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
+async fn list(call: Call) -> ApiResult<Json<PageView<TranslationState>>> {
     let language = language_in(&call).await?;
     let query = call.query()?;
     let is_category = query.read("object", "product or category", |name| match name {
@@ -285,25 +280,29 @@ async fn list(call: Call) -> ApiResult<Reply> {
         }))
     };
     if is_category == Some(true) {
-        documents::sorted_page::<Category, _>(&call, ListKey::ALL, true, show).await
+        documents::sorted_page_of::<Category, _>(&call, ListKey::ALL, true, show).await
     } else {
-        documents::sorted_page::<Product, _>(&call, ListKey::ALL, true, show).await
+        documents::sorted_page_of::<Product, _>(&call, ListKey::ALL, true, show).await
     }
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
+async fn read(call: Call) -> ApiResult<Json<TranslationView>> {
     let place = TranslationPlace::of(&call).await?;
     let rows = call.view(Reading::One).await?;
     let document = place.original(&rows)?;
     let original = OriginalTexts::of(&document)?;
     let status = original.status(rows.translation(place.object, place.language)?.as_ref());
     let more = BesideOriginal { object_id: id_text(&document), language: place.language, status, original };
-    replace::show_stored::<Translation>(&rows, place.id(), more)
+    replace::stored(&rows, place.id(), Some(more))
 }
 
-async fn put(mut call: Call) -> ApiResult<Reply> {
+async fn put(
+    call: Call,
+    expected: ApiResult<Expected>,
+    sent: ApiResult<SentBody<NewBody<Translation>>>,
+) -> ApiResult<Json<TranslationView>> {
     let place = TranslationPlace::of(&call).await?;
-    let mut write = replace::receive(&mut call, place.id()).await?;
+    let mut write = replace::begin(&call, place.id(), expected?, &sent?).await?;
     if let Value::Object(fields) = &mut write.given {
         fields.retain(|name, _| !IGNORED.contains(&name.as_str()));
     }
@@ -335,15 +334,15 @@ async fn put(mut call: Call) -> ApiResult<Reply> {
             Ok(Some(original))
         })?;
         (translation.object_id, translation.language) = (id_text(&original), place.language);
-        write.request::<Translation>(DocumentOperation::Put(json_text(&translation))).map(Command::Document)
+        write.replace_with(&translation)
     };
-    replace::show_written::<Translation>(&write.submit(&call, command).await?, ())
+    replace::written(&write.submit(&call, command).await?, None)
 }
 
-async fn delete(call: Call) -> ApiResult<Reply> {
+async fn delete(call: Call, expected: ApiResult<Expected>) -> ApiResult<Json<DeletedView>> {
     let id = DocumentId::<Translation>::from(TranslationPlace::of(&call).await?.id());
-    let expected = headers::if_match(&call.headers)?;
-    let written = documents::change(&call, id, Some(&expected), DocumentOperation::Remove).await?;
+    let written =
+        write_expected(&call, None, DocumentRequest::remove::<Translation>(id.uid()), Some(&expected?)).await?;
     let body = DeletedView { id: id.to_string(), deleted: true, log_index: written.index };
-    Ok(Reply::json(Success::Ok, &body).written(written.index, written.replayed))
+    Ok(Json::new(&body).written(&written))
 }

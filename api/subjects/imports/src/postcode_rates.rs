@@ -6,19 +6,18 @@ use std::{collections::BTreeMap, time::Duration};
 use agora_actors::{Consistency, ReadView, WriteError, spawn_blocking};
 use agora_api_base::{
     access::auth::Access,
-    documents::json_text,
     endpoint::{Call, Endpoint},
     request::{headers::Reading, parameters},
     response::{
-        problem::{ApiResult, FieldError, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, FieldError, Problem},
         time::Time,
+        typed::Json,
     },
 };
 use agora_domain::{
     Command, Document, Uid,
     country::Country,
-    document::{DocumentBody, DocumentOperation, DocumentRequest, TERMS_LEVEL},
+    document::{DocumentBody, DocumentRequest, TERMS_LEVEL},
     people::Permission,
     pricing::{PostcodeRate, PostcodeRates},
     time::Timestamp,
@@ -44,22 +43,19 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::SettingsRead)
             .about("Lists the US states whose sales tax rates were imported by ZIP code.")
             .reads(&["postal_code"])
-            .describes(parameter)
-            .returns::<StateRatesList>(),
+            .describes(parameter),
         Endpoint::act(Method::POST, "/api/v2/postcode-rates/import", "importPostcodeRates", import)
             .requires(Access::Shop)
             .needs(Permission::SettingsWrite)
             .about("Replaces the rates of the states in a table of US ZIP codes. Can be repeated.")
             .reads(&["dry_run", "merge"])
             .describes(parameter)
-            .takes_file()
-            .returns::<PostcodeRateImport>(),
+            .takes_file(),
         Endpoint::act(Method::DELETE, "/api/v2/postcode-rates/{region}", "deletePostcodeRates", delete)
             .requires(Access::Shop)
             .needs(Permission::SettingsWrite)
             .about("Deletes the imported rates of a state, so that its rate in `/config/tax` applies.")
-            .describes(parameter)
-            .returns::<StateRates>(),
+            .describes(parameter),
     ]
 }
 
@@ -167,19 +163,15 @@ fn replacement(
         content.add(&zip, *rate);
     }
 
-    let requests = contents.into_iter().map(|(id, (version, content))| DocumentRequest {
-        kind: PostcodeRates::KIND.number,
-        id: Some(id),
-        if_version: Some(version),
-        operation: DocumentOperation::Put(json_text(&content)),
-    });
+    let requests =
+        contents.into_iter().map(|(id, (version, content))| DocumentRequest::put(id, &content).if_version(version));
     Command::Documents(requests.collect())
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
+async fn list(call: Call) -> ApiResult<Json<StateRatesList>> {
     let postcode = call.query()?.given("postal_code").map(str::to_owned);
     let rows = call.view(Reading::One).await?;
-    let listing = spawn_blocking(move || -> ApiResult<Reply> {
+    let listing = spawn_blocking(move || -> ApiResult<Json<StateRatesList>> {
         let mut data = Vec::new();
         for names in Country::of("US").into_iter().flat_map(|country| &country.regions) {
             let region = format!("US-{}", names[0]);
@@ -188,22 +180,22 @@ async fn list(call: Call) -> ApiResult<Reply> {
                 None => StateRates::stored(&region, &documents_of(&rows, &region)?)?,
             });
         }
-        Ok(Reply::json(Success::Ok, &StateRatesList { data }).read(rows.index(), rows.staleness()))
+        Ok(Json::new(&StateRatesList { data }).read(&rows))
     });
     listing.await.map_err(Problem::storage)?
 }
 
-async fn delete(call: Call) -> ApiResult<Reply> {
+async fn delete(call: Call) -> ApiResult<Json<StateRates>> {
     let region = call.param("region");
     let documents = documents_of(&call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?, region)?;
     let state = StateRates::stored(region, &documents)?;
     let state = state.ok_or_else(|| Problem::not_found(PostcodeRates::KIND.name, region))?;
 
     let written = call.write_once(replacement(region, &documents, &BTreeMap::new(), None)).await?;
-    Ok(Reply::json(Success::Ok, &state).written(written.index, false))
+    Ok(Json::new(&state).written_at(written.index, false))
 }
 
-async fn import(mut call: Call) -> ApiResult<Reply> {
+async fn import(mut call: Call) -> ApiResult<Json<PostcodeRateImport>> {
     call.require_level(TERMS_LEVEL)?;
     let is_dry_run = call.query()?.read("dry_run", "true or false", |text| text.parse().ok())? == Some(true);
     let merges = call.query()?.read_switch("merge", "replacing only the listed ZIP codes")?;
@@ -216,7 +208,7 @@ async fn import(mut call: Call) -> ApiResult<Reply> {
     let (result, commands) =
         spawn_blocking(move || plan(&file, merges, &rows, now_ms)).await.map_err(Problem::storage)??;
     if is_dry_run {
-        return Ok(Reply::json(Success::Ok, &result));
+        return Ok(Json::new(&result));
     }
 
     let mut log_index = 0;
@@ -229,13 +221,13 @@ async fn import(mut call: Call) -> ApiResult<Reply> {
             Err(problem) => return Err(problem),
         };
     }
-    Ok(Reply::json(Success::Ok, &result).written(log_index, false))
+    Ok(Json::new(&result).written_at(log_index, false))
 }
 
 /// Returns one command for each state.
 fn plan(file: &[u8], merges: bool, rows: &ReadView, now_ms: i64) -> ApiResult<(PostcodeRateImport, Vec<Command>)> {
     let table = read_postcode_rates(file);
-    let table = table.map_err(|error| Problem::invalid(FieldError::body("", "INVALID_FILE", error.to_string())))?;
+    let table = table.map_err(|error| Problem::invalid(FieldError::body("", "INVALID_FILE", error.text())))?;
     let mut states = Vec::new();
     let mut commands = Vec::new();
     let mut dropped = 0;

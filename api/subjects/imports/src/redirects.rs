@@ -5,17 +5,16 @@ use std::{collections::BTreeMap, time::Duration};
 use agora_actors::{Consistency, ReadView, spawn_blocking};
 use agora_api_base::{
     access::auth::Access,
-    documents::{json_text, write_unkeyed},
     endpoint::{Call, Endpoint},
     kinds::Redirect,
     request::parameters,
     response::{
-        problem::{ApiResult, FieldError, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, FieldError, Problem},
+        typed::Json,
     },
     shared::{pages::ShopPages, redirects::redirect_target},
 };
-use agora_domain::{AUDIT_LEVEL, ErrorText, Uid, document::DocumentOperation, people::Permission};
+use agora_domain::{AUDIT_LEVEL, ErrorText, Uid, document::DocumentRequest, people::Permission};
 use agora_files::{RedirectFileError, RedirectRow, TextEncoding, read_redirects};
 use futures_util::future::join_all;
 use http::Method;
@@ -42,8 +41,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Creates and changes redirects from a table with old and new addresses. Can be repeated.")
             .reads(&["encoding"])
             .describes(parameter)
-            .takes_file()
-            .returns::<RedirectImport>(),
+            .takes_file(),
     ]
 }
 
@@ -94,7 +92,7 @@ struct RedirectWrite {
     stored: Option<(Uid, u64)>,
 }
 
-async fn import(mut call: Call) -> ApiResult<Reply> {
+async fn import(mut call: Call) -> ApiResult<Json<RedirectImport>> {
     call.require_level(AUDIT_LEVEL)?;
     let must_be = "the name of an encoding, such as utf-8, gb18030 or windows-1252";
     let encoding = call.query()?.read_given("encoding", must_be, |name| name.parse::<TextEncoding>().ok())?;
@@ -126,18 +124,20 @@ async fn import(mut call: Call) -> ApiResult<Reply> {
         }
     }
     result.problems.sort_by_key(|problem| problem.row);
-    let reply = Reply::json(Success::Ok, &result);
+    let reply = Json::new(&result);
     Ok(match log_index {
-        Some(index) => reply.written(index, false),
+        Some(index) => reply.written_at(index, false),
         None => reply,
     })
 }
 
 /// Returns the log index of the write, if it has succeeded.
 async fn save(call: &Call, write: &RedirectWrite) -> Option<u64> {
-    let (content, (id, version)) = (json_text(&write.redirect), write.stored.unzip());
-    let operation = if id.is_some() { DocumentOperation::Patch(content) } else { DocumentOperation::Create(content) };
-    write_unkeyed::<Redirect>(call, id, version, operation).await.ok().map(|written| written.index)
+    let request = match write.stored {
+        Some((id, version)) => DocumentRequest::patch::<Redirect>(id, &write.redirect).if_version(version),
+        None => DocumentRequest::create(&write.redirect),
+    };
+    call.write_once(request).await.ok().map(|written| written.index)
 }
 
 /// Checks each row against the stored redirects and the rows above it.
@@ -148,9 +148,9 @@ fn plan(
 ) -> ApiResult<(RedirectImport, Vec<RedirectWrite>)> {
     let table = read_redirects(file, encoding).map_err(|error| {
         Problem::invalid(if matches!(error, RedirectFileError::OpenEncoding { .. }) {
-            FieldError::parameter("encoding", "REQUIRED", error.to_string())
+            FieldError::parameter("encoding", "REQUIRED", error)
         } else {
-            FieldError::body("", "INVALID_FILE", error.to_string())
+            FieldError::body("", "INVALID_FILE", error)
         })
     })?;
     let mut result = RedirectImport { ignored_columns: table.ignored_columns, ..RedirectImport::default() };

@@ -17,9 +17,9 @@ use agora_api_base::{
     state::ApiState,
 };
 use agora_domain::{
-    Change, Command, SkuEvent, SkuId, Uid,
-    catalogue::{Category, PriceList, Product},
-    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
+    Change, SkuEvent, SkuId, Uid,
+    catalogue::{Category, PriceList, Product, ProductFields},
+    document::{DocumentBody, DocumentId, DocumentRequest, ListKey},
     id::PrefixedId,
     shop::GeneralSettings,
 };
@@ -174,9 +174,8 @@ async fn save(api: &ApiState, products: &[Uid]) -> ApiResult<()> {
     check_room(api)?;
     let mut writes = JoinSet::new();
     for &id in products {
-        let operation = DocumentOperation::Patch("{}".to_owned());
-        let patch = DocumentRequest { kind: Product::KIND.number, id: Some(id), if_version: None, operation };
-        let request = write_once(api, Command::Document(patch));
+        let patch = DocumentRequest::patch::<Product>(id, &ProductFields::default());
+        let request = write_once(api, patch.into());
         let shop = api.shop.clone();
         writes.spawn(async move { shop.submit(request, Instant::now() + STEP_TIMEOUT).await });
     }

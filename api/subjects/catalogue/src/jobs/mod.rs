@@ -9,15 +9,12 @@ use std::time::Duration;
 
 use agora_actors::{JobResult, WriteRequest};
 use agora_api_base::{
-    documents::{json_text, own_writes::write_once},
-    endpoint::disk_guard::check_room,
-    response::problem::ApiResult,
-    state::ApiState,
+    documents::own_writes::write_once, endpoint::disk_guard::check_room, response::problem::ApiResult, state::ApiState,
 };
 use agora_domain::{
-    Answer, Command, Uid,
+    Answer, Uid,
     catalogue::{BulkAction, BulkChange, BulkResults},
-    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    document::DocumentRequest,
     id::PrefixedId,
     people::{Actor, Requester},
 };
@@ -75,8 +72,7 @@ async fn step(api: &ApiState) -> ApiResult<bool> {
 }
 
 async fn perform(api: &ApiState, requester: Requester, id: Uid, action: &BulkAction) -> ApiResult<Answer> {
-    let (kind, operation) = (BulkChange::KIND.number, DocumentOperation::Perform(json_text(action)));
-    let command = Command::Document(DocumentRequest { kind, id: Some(id), if_version: None, operation });
+    let command = DocumentRequest::perform::<BulkChange>(id, action).into();
     // An undo finds the changes by their trace.
     let request = WriteRequest { requester, trace: id.0, ..write_once(api, command) };
     // Orders have priority when too many writes are pending.

@@ -17,8 +17,8 @@ use agora_api_base::{
     state::ApiState,
 };
 use agora_domain::{
-    Command, Uid,
-    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    Command,
+    document::{DocumentBody, DocumentRequest},
     shop::ConsumerRules,
 };
 use tokio::time::{Instant, sleep};
@@ -72,10 +72,10 @@ async fn store(api: &ApiState, replay: &mut PriceReplay) -> ApiResult<()> {
     let mut requests = Vec::new();
     let mut bytes = 0;
     while let Some(id) = observed.peek().map(|price| price.history) {
-        let stored = api.shop.read_local()?.document_of_kind(PriceHistory::KIND.number, id)?;
+        let stored = api.shop.read_local()?.stored::<PriceHistory>(id)?;
         // If staff dismiss a price meanwhile, the job fails and resumes at the stored cursor.
         let if_version = stored.as_ref().map(|stored| stored.version);
-        let mut history = stored.map(|stored| stored.read::<PriceHistory>()).transpose()?.unwrap_or_default();
+        let mut history = stored.map(|stored| stored.content).unwrap_or_default();
 
         let mut has_changed = false;
         while let Some(price) = observed.next_if(|price| price.history == id) {
@@ -83,9 +83,8 @@ async fn store(api: &ApiState, replay: &mut PriceReplay) -> ApiResult<()> {
         }
 
         if has_changed {
-            let body = json_text(&history);
-            bytes += body.len();
-            requests.push(DocumentRequest { if_version, ..put(PriceHistory::KIND.number, id, body) });
+            bytes += json_text(&history).len();
+            requests.push(DocumentRequest::put(id, &history).if_version(if_version));
         }
         if bytes >= BATCH_BYTES_MAX {
             let began = Instant::now();
@@ -97,12 +96,8 @@ async fn store(api: &ApiState, replay: &mut PriceReplay) -> ApiResult<()> {
         tokio::task::yield_now().await;
     }
 
-    requests.push(put(PriceCursor::KIND.number, PriceCursor::id(), json_text(&replay.cursor)));
+    requests.push(DocumentRequest::put(PriceCursor::id(), &replay.cursor));
     commit(api, requests).await
-}
-
-fn put(kind: u16, id: Uid, body: String) -> DocumentRequest {
-    DocumentRequest { kind, id: Some(id), if_version: None, operation: DocumentOperation::Put(body) }
 }
 
 async fn commit(api: &ApiState, requests: Vec<DocumentRequest>) -> ApiResult<()> {

@@ -7,15 +7,14 @@ use agora_actors::{
     conditions::{ConditionPlace, stored_variables},
 };
 use agora_api_base::{
-    documents::json_text, request::fingerprint::fingerprint, response::problem::ApiResult,
-    shared::conditions::read_expression,
+    request::fingerprint::fingerprint, response::problem::ApiResult, shared::conditions::read_expression,
 };
 use agora_domain::{
     Answer, Command, KeyRef, Uid,
     catalogue::{Category, CategoryStatus, DESCRIPTION_CHARS_MAX},
     check::Check,
     command::NAME_CHARS_MAX,
-    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
+    document::{DocumentId, DocumentRequest},
     fields::{FieldOwner, FieldValues, OwnFields},
     id::PrefixedId,
 };
@@ -152,9 +151,7 @@ async fn create(
     category: &Category,
 ) -> Result<Option<CategoryId>, StoppedImport> {
     let name = category.name.as_str();
-    let operation = DocumentOperation::Create(json_text(category));
-    let request = DocumentRequest { kind: Category::KIND.number, id: None, if_version: None, operation };
-    let command = Command::Document(request);
+    let command = Command::from(DocumentRequest::create(category));
     let hash = step_key(writer.import, "category", numbers);
     let key = KeyRef { hash, fingerprint: fingerprint(&command) };
     match writer.submit(key, command).await? {

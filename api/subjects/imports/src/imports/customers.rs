@@ -3,14 +3,14 @@
 use std::collections::BTreeSet;
 
 use agora_actors::{ReadView, ShopRules};
-use agora_api_base::{documents::json_text, response::problem::ApiResult};
+use agora_api_base::response::problem::ApiResult;
 use agora_domain::{
     Command, Uid,
     buyers::{
         BuyerRequest, Customer, CustomerAction, CustomerOrigin, CustomerStatus, ImportedDetails, MovedCustomer,
         TaxExemption,
     },
-    document::{DocumentBody, DocumentOperation, DocumentRequest, TERMS_LEVEL},
+    document::{DocumentRequest, TERMS_LEVEL},
     fields::{FieldOwner, GivenValues},
 };
 use agora_files::{ImportedCustomer, RowIssue, values_in_cells};
@@ -169,9 +169,7 @@ fn managing(
 }
 
 fn perform(customer: &Customer, action: &CustomerAction) -> StepPlan {
-    let (id, operation) = (Some(customer.account_id.0), DocumentOperation::Perform(json_text(action)));
-    let request = DocumentRequest { kind: Customer::KIND.number, id, if_version: None, operation };
-    StepPlan::Write(Box::new(Command::Document(request)), Done::Changed)
+    StepPlan::write(DocumentRequest::perform::<Customer>(customer.account_id.0, action), Done::Changed)
 }
 
 /// Returns the plan that has led to the latest change of a customer.

@@ -2,14 +2,12 @@
 
 use agora_actors::ReadView;
 use agora_api_base::{
-    documents::json_text,
     response::problem::ApiResult,
     shared::gift_codes::{code_hash, new_code},
     state::ApiState,
 };
 use agora_domain::{
-    Command,
-    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
+    document::{DocumentId, DocumentRequest},
     id::PrefixedId,
     payments::{GiftCard, GiftCardSource},
 };
@@ -49,9 +47,7 @@ pub fn plan(api: &ApiState, view: &ReadView, row: &ImportedGiftCard) -> ApiResul
         card.import_hash = id_hash;
     }
 
-    let operation = DocumentOperation::Create(json_text(&card));
-    let request = DocumentRequest { kind: GiftCard::KIND.number, id: None, if_version: None, operation };
-    Ok(StepPlan::Write(Box::new(Command::Document(request)), Done::Created))
+    Ok(StepPlan::write(DocumentRequest::create(&card), Done::Created))
 }
 
 /// Lists and exports show the note. The old ending comes first, so that it is never cut off.

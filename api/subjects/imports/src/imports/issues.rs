@@ -9,17 +9,21 @@ use agora_api_base::{
     documents::{
         json_text,
         own_writes::{accepted, write_once},
-        path_id,
     },
     endpoint::Call,
     request::{cursor::Cursor, headers::Reading},
     response::{
         page::PageView,
-        problem::{ApiResult, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Problem},
+        typed::Json,
     },
 };
-use agora_domain::{Command, Uid, catalogue::Import, document::DocumentBody, id::PrefixedId};
+use agora_domain::{
+    Command, Uid,
+    catalogue::Import,
+    document::{DocumentBody, DocumentId},
+    id::PrefixedId,
+};
 use agora_files::{EXAMPLES_MAX, Problems, RowIssue};
 use serde_json::Value;
 
@@ -214,8 +218,8 @@ impl RowErrors {
 }
 
 /// `GET /imports/{import_id}/problems`
-pub async fn list(call: Call) -> ApiResult<Reply> {
-    let (id, query) = (path_id::<Import>(&call)?, call.query()?);
+pub async fn list(call: Call, id: DocumentId<Import>) -> ApiResult<Json<PageView<RowIssue>>> {
+    let query = call.query()?;
     let (limit, name) = (query.limit()?, format!("problems of {id}"));
     let cursor = call.cursor(&query, &name)?;
     let view = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
@@ -227,7 +231,8 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
     let after = skip + data.len() as u128;
     let next_cursor = has_more.then(|| call.api.cursors.seal(&name, Cursor { after, index: view.index() }));
     let body = PageView { data, has_more, next_cursor, as_of_index: view.index() };
-    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+    // The issues are passed on as JSON, whichever release has stored them.
+    Ok(Json::unchecked(Json::new(&body).into()).read(&view))
 }
 
 #[cfg(test)]

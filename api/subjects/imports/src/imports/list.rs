@@ -4,17 +4,13 @@ use agora_api_base::{
     documents::DocumentView,
     endpoint::Call,
     request::{cursor::Cursor, headers::Reading},
-    response::{
-        page::PageView,
-        problem::{ApiResult, Success},
-        reply::Reply,
-    },
+    response::{page::PageView, problem::ApiResult, typed::Json},
 };
 use agora_domain::{catalogue::Import, document::ListKey, id::PrefixedId};
 
 use super::start::PATH;
 
-pub async fn list(call: Call) -> ApiResult<Reply> {
+pub async fn list(call: Call) -> ApiResult<Json<PageView<DocumentView<Import>>>> {
     let query = call.query()?;
     let limit = query.limit()?;
     let cursor = call.cursor(&query, PATH)?;
@@ -36,5 +32,5 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
         next_cursor: last.map(|after| call.api.cursors.seal(PATH, Cursor { after, index: view.index() })),
         as_of_index: view.index(),
     };
-    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+    Ok(Json::new(&body).read(&view))
 }

@@ -1,11 +1,10 @@
 //! The manufacturers of imported products. They are known by their names, and those of the shop stay as they are.
 
 use agora_actors::ReadView;
-use agora_api_base::{documents::json_text, response::problem::ApiResult};
+use agora_api_base::response::problem::ApiResult;
 use agora_domain::{
-    Command,
     catalogue::{Manufacturer, ResponsiblePerson},
-    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
+    document::{DocumentId, DocumentRequest},
 };
 use agora_files::{ImportedProduct, RowIssue};
 
@@ -43,7 +42,5 @@ pub fn plan(view: &ReadView, product: &ImportedProduct) -> ApiResult<Result<Step
         return Ok(Err(RowIssue::of(fault.code, fault.message.to_string()).for_value(&column, &maker.name)));
     }
 
-    let operation = DocumentOperation::Create(json_text(&maker));
-    let request = DocumentRequest { kind: Manufacturer::KIND.number, id: None, if_version: None, operation };
-    Ok(Ok(StepPlan::Write(Box::new(Command::Document(request)), Done::Created)))
+    Ok(Ok(StepPlan::write(DocumentRequest::create(&maker), Done::Created)))
 }

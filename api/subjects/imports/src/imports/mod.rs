@@ -45,15 +45,8 @@ mod start;
 pub mod tables;
 pub mod writer;
 
-use agora_api_base::{
-    access::auth::Access,
-    documents::{self, DocumentView},
-    endpoint::Endpoint,
-    request::body::Nothing,
-    response::{page::PageView, problem::Code},
-};
+use agora_api_base::{access::auth::Access, documents, endpoint::Endpoint, response::problem::Code};
 use agora_domain::{catalogue::Import, people::Permission};
-use agora_files::{FileReport, RowIssue};
 use http::Method;
 
 const ONE: &str = "/api/v2/imports/{import_id}";
@@ -79,8 +72,7 @@ pub fn endpoints() -> Vec<Endpoint> {
                 "update_prices",
                 "products",
             ])
-            .describes(preview::parameter)
-            .returns::<FileReport<'static>>(),
+            .describes(preview::parameter),
         Endpoint::write(Method::POST, start::PATH, "startImport", start::start)
             .needs(Permission::CatalogWrite)
             .or_needs(access::FOR_RECORDS)
@@ -103,14 +95,12 @@ pub fn endpoints() -> Vec<Endpoint> {
             ])
             .describes(preview::parameter)
             .takes_file()
-            .may_fail_with(&[Code::LimitExceeded, Code::MailUnavailable])
-            .starts::<DocumentView<Import>>(),
+            .may_fail_with(&[Code::LimitExceeded, Code::MailUnavailable]),
         Endpoint::get(start::PATH, Access::Shop, "listImports", list::list)
             .needs(Permission::CatalogRead)
             .or_needs(access::FOR_RECORDS)
             .about("Lists imports, newest first.")
-            .reads(&["limit", "cursor"])
-            .returns::<PageView<DocumentView<Import>>>(),
+            .reads(&["limit", "cursor"]),
         documents::read::<Import>(ONE, "getImport")
             .needs(Permission::CatalogRead)
             .or_needs(access::FOR_RECORDS)
@@ -119,8 +109,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::CatalogRead)
             .or_needs(access::FOR_RECORDS)
             .about("Lists the rows and values of an import's file that were not imported, or need a check.")
-            .reads(&["limit", "cursor"])
-            .returns::<PageView<RowIssue>>(),
+            .reads(&["limit", "cursor"]),
         Endpoint::get(
             "/api/v2/imports/{import_id}/failed-rows",
             Access::Shop,
@@ -133,8 +122,6 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::write(Method::POST, "/api/v2/imports/{import_id}/cancel", "cancelImport", start::cancel)
             .needs(Permission::CatalogWrite)
             .or_needs(access::FOR_RECORDS)
-            .about("Stops an import. What was imported already stays.")
-            .optional_body::<Nothing>()
-            .returns::<DocumentView<Import>>(),
+            .about("Stops an import. What was imported already stays."),
     ]
 }

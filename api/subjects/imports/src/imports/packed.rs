@@ -14,6 +14,7 @@ use agora_api_base::{
     slots::{SlotPermit, WorkSlots},
     state::ApiState,
 };
+use agora_domain::ErrorText;
 use agora_files::{FileError, ImportAnswers, ReadFile};
 use axum::body::Body;
 use flate2::{Compression, read::DeflateDecoder, write::DeflateEncoder};
@@ -76,7 +77,7 @@ async fn pack(
     let mut size = 0;
     while let Some(chunk) = chunks.next().await {
         let chunk = chunk.map_err(|error| {
-            let message = format!("the file is incomplete: {error}");
+            let message = ErrorText::new("the file is incomplete: {cause}").with("cause", error);
             Problem::invalid(FieldError::body("", "INVALID_FILE", message))
         })?;
         size += chunk.len() as u64;
@@ -157,7 +158,7 @@ async fn run_reader<T: Send + 'static>(
     });
     let read =
         read.await.map_err(|error| Problem::new(Code::Internal, format!("the file could not be read: {error}")))?;
-    read.map_err(|error| Problem::invalid(FieldError::body("", "INVALID_FILE", error.to_string())))
+    read.map_err(|error| Problem::invalid(FieldError::body("", "INVALID_FILE", error)))
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use agora_actors::{ReadView, WriteRequest};
 use agora_api_base::{
-    documents::{json_text, own_writes::accepted},
+    documents::own_writes::accepted,
     endpoint::disk_guard::disk_full,
     request::fingerprint::truncated,
     response::problem::{ApiResult, Problem},
@@ -13,7 +13,7 @@ use agora_api_base::{
 use agora_domain::{
     Command, KeyRef, Uid,
     catalogue::{Import, ImportPart},
-    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    document::DocumentRequest,
     id::PrefixedId,
     people::Requester,
     time::Timestamp,
@@ -52,9 +52,7 @@ pub fn file_owner(key: u128, hash: &blake3::Hash) -> u128 {
 /// Returns the request that stores a part for some time.
 pub fn new_part(api: &ApiState, owner: Uid, number: u64, data: String, kept_ms: i64) -> DocumentRequest {
     let expires_at = Timestamp::clamped(api.shop.wall_ms() + kept_ms);
-    let part = ImportPart { owner: owner.to_string(), number, data, expires_at };
-    let operation = DocumentOperation::Create(json_text(&part));
-    DocumentRequest { kind: ImportPart::KIND.number, id: None, if_version: None, operation }
+    DocumentRequest::create(&ImportPart { owner: owner.to_string(), number, data, expires_at })
 }
 
 /// Stores a file. If this is repeated with the same owner, nothing is stored twice.

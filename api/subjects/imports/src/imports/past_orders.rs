@@ -3,9 +3,8 @@
 use agora_actors::ReadView;
 use agora_api_base::{documents::json_text, response::problem::ApiResult};
 use agora_domain::{
-    Command,
     buyers::{Customer, MovedCustomer, PastLine, PastOrder, PastPaymentStatus},
-    document::{BODY_BYTES_MAX, DocumentBody, DocumentOperation, DocumentRequest, TERMS_LEVEL},
+    document::{BODY_BYTES_MAX, DocumentRequest, TERMS_LEVEL},
     pricing::CheckedRule,
 };
 use agora_files::{ImportedOrder, RowIssue};
@@ -120,12 +119,8 @@ pub fn plan(view: &ReadView, source: &str, order: &ImportedOrder) -> ApiResult<R
         Some(_) => warnings.push(customers::unverified()),
         None => {}
     }
-    let write = |id, if_version, operation, done| {
-        let request = DocumentRequest { kind: PastOrder::KIND.number, id, if_version, operation };
-        StepPlan::Write(Box::new(Command::Document(request)), done)
-    };
     let Some(document) = view.document_by_code::<PastOrder>(&after.code)? else {
-        return Ok((Ok(write(None, None, DocumentOperation::Create(json_text(&after)), Done::Created)), warnings));
+        return Ok((Ok(StepPlan::write(DocumentRequest::create(&after), Done::Created)), warnings));
     };
     let before: PastOrder = document.read()?;
     if let Some(other) = difference(&before, &after) {
@@ -148,6 +143,6 @@ pub fn plan(view: &ReadView, source: &str, order: &ImportedOrder) -> ApiResult<R
     if let Some(issue) = fault(&after) {
         return Ok((Err(issue), Vec::new()));
     }
-    let put = DocumentOperation::Put(json_text(&after));
-    Ok((Ok(write(Some(document.id), Some(document.version), put, Done::Changed)), warnings))
+    let request = DocumentRequest::put(document.id, &after).if_version(document.version);
+    Ok((Ok(StepPlan::write(request, Done::Changed)), warnings))
 }

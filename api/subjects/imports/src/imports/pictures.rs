@@ -2,13 +2,13 @@
 
 use std::{collections::HashMap, time::Duration};
 
-use agora_api_base::{documents::json_text, request::body::parse, response::problem::Code};
+use agora_api_base::{request::body::parse, response::problem::Code};
 use agora_api_catalogue::product_bodies::ProductBody;
 use agora_api_pictures::intake::store_from_url;
 use agora_domain::{
-    Answer, Command, KeyRef, Uid,
+    Answer, KeyRef, Uid,
     catalogue::Product,
-    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
+    document::{DocumentId, DocumentRequest},
     id::PrefixedId,
     media::MediaFile,
 };
@@ -122,13 +122,8 @@ pub async fn add(
         let (mut change, omitted) = parse::<ProductBody>(body.as_bytes())?.into_changes(false)?;
         change.omitted = omitted;
         change.keep_omitted(&stored);
-        let request = DocumentRequest {
-            kind: Product::KIND.number,
-            id: Some(document.id),
-            if_version: Some(document.version),
-            operation: DocumentOperation::Patch(json_text(&change)),
-        };
-        Ok(Ok(StepPlan::Write(Box::new(Command::Document(request)), Done::Changed)))
+        let request = DocumentRequest::patch::<Product>(document.id, &change).if_version(document.version);
+        Ok(Ok(StepPlan::write(request, Done::Changed)))
     });
     Ok((done.await?, warnings))
 }

@@ -2,10 +2,10 @@
 //! components exist. Costs are written with their product.
 
 use agora_actors::{ReadView, block_in_place};
-use agora_api_base::{documents::json_text, kinds::SkuCost, response::problem::ApiResult};
+use agora_api_base::{kinds::SkuCost, response::problem::ApiResult};
 use agora_domain::{
     Command, Uid,
-    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    document::{DocumentBody, DocumentRequest},
     sku::QUANTITY_UNITS_MAX,
     stock::{BundleComponent, SafetyLevel, SafetyMode, SafetyPolicy, SkuPolicy},
 };
@@ -83,9 +83,7 @@ fn differs() -> RowIssue {
 }
 
 pub(super) fn put<T: DocumentBody>(id: Uid, content: &T) -> StepPlan {
-    let operation = DocumentOperation::Put(json_text(content));
-    let request = DocumentRequest { kind: T::KIND.number, id: Some(id), if_version: None, operation };
-    StepPlan::Write(Box::new(Command::Document(request)), Done::Changed)
+    StepPlan::write(DocumentRequest::put(id, content), Done::Changed)
 }
 
 fn plan(view: &ReadView, import: Uid, code: &str, policy: &ImportedPolicy) -> ApiResult<Result<StepPlan, RowIssue>> {

@@ -5,11 +5,11 @@ use agora_actors::ReadView;
 use agora_api_base::response::problem::ApiResult;
 use agora_api_catalogue::translations::checked;
 use agora_domain::{
-    Command, Uid,
+    Uid,
     catalogue::{Category, ORDERED_PRODUCTS_MAX, Product, SortedProductId, Translation},
     check::Check,
     command::NAME_CHARS_MAX,
-    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    document::{DocumentBody, DocumentRequest},
 };
 use agora_files::{Catalogue, ImportedCategory, ImportedTranslation, RowIssue, pictures_in_cells};
 use serde_json::{Value, json};
@@ -130,9 +130,7 @@ fn kept(what: &str) -> RowIssue {
 }
 
 fn patch(id: Uid, changes: &Value) -> StepPlan {
-    let operation = DocumentOperation::Patch(changes.to_string());
-    let request = DocumentRequest { kind: Category::KIND.number, id: Some(id), if_version: None, operation };
-    StepPlan::Write(Box::new(Command::Document(request)), Done::Changed)
+    StepPlan::write(DocumentRequest::patch::<Category>(id, changes), Done::Changed)
 }
 
 fn plan_translation(

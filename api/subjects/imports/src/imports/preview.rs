@@ -7,15 +7,15 @@ use agora_api_base::{
     request::{parameters, query::Query},
     response::{
         problem::{ApiResult, Problem},
-        reply::Reply,
         schema::{about, boolean, currency, one_of, whole},
+        typed::Json,
     },
     shared::settings::settings_in,
 };
 use agora_domain::{Currency, catalogue::CompareAtKind, people::Permission};
 use agora_files::{
-    AmountUnit, ColumnField, ColumnMap, DateOrder, DecimalMark, ImportAnswers, MarketCurrencies, PriceTag, ReadFile,
-    TableMode, TextEncoding,
+    AmountUnit, ColumnField, ColumnMap, DateOrder, DecimalMark, FileReport, ImportAnswers, MarketCurrencies, PriceTag,
+    ReadFile, TableMode, TextEncoding,
 };
 use serde_json::Value;
 
@@ -123,11 +123,11 @@ fn add_current_prices(file: &mut ReadFile, view: &ReadView, listed_max: usize) -
 
 enum Contents {
     /// The finished report.
-    Goods(String),
+    Goods(Box<Json<FileReport<'static>>>),
     Records(Box<ReadFile>),
 }
 
-pub async fn preview(mut call: Call) -> ApiResult<Reply> {
+pub async fn preview(mut call: Call) -> ApiResult<Json<FileReport<'static>>> {
     let query = call.query()?;
     let listed = query.read("products", &format!("a whole number from 0 to {LISTED_MAX}"), |text| {
         text.parse().ok().filter(|listed| *listed <= LISTED_MAX)
@@ -156,19 +156,18 @@ pub async fn preview(mut call: Call) -> ApiResult<Reply> {
         omissions::report(&mut file, &shop.read_local()?, update_prices == Some(true), adds_costs)?;
         price_lists::rehearse(&mut file, &shop)?;
         add_current_prices(&mut file, &shop.read_local()?, listed)?;
-        serde_json::to_string(&file.report(listed)).map(Contents::Goods).map_err(Problem::storage)
+        Ok(Contents::Goods(Box::new(Json::new(&file.report(listed)))))
     });
     let (_, contents) = read.await?;
-    let report = match contents? {
-        Contents::Goods(report) => report,
+    match contents? {
+        Contents::Goods(report) => Ok(*report),
         Contents::Records(file) => {
             let records = Records::prepare(&call.api, &file, call.principal().public_name()).await?;
             let shop = call.api.shop.clone();
-            let report = call.api.shop.run_blocking(move || -> ApiResult<String> {
-                serde_json::to_string(&records.preview(&shop.read_local()?, &file, listed)?).map_err(Problem::storage)
+            let report = call.api.shop.run_blocking(move || -> ApiResult<Json<FileReport<'static>>> {
+                Ok(Json::new(&records.preview(&shop.read_local()?, &file, listed)?))
             });
-            report.await.map_err(Problem::storage)??
+            report.await.map_err(Problem::storage)?
         }
-    };
-    Ok(Reply::text(report, "application/json"))
+    }
 }

@@ -7,7 +7,7 @@ use std::{collections::HashMap, sync::Arc};
 
 use agora_actors::{ReadView, Shop};
 use agora_api_base::{
-    documents::{json_text, own_writes::write_once},
+    documents::own_writes::write_once,
     request::body::parse,
     response::problem::{ApiResult, Problem},
     shared::settings::settings_in,
@@ -17,7 +17,7 @@ use agora_api_catalogue::{price_lists::PriceListBody, prices::ACTIVE_LISTS_MAX};
 use agora_domain::{
     Answer, Command, Document, SkuId, Uid,
     catalogue::{LIST_PRICES_MAX, PriceList, PriceListStatus},
-    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    document::{DocumentBody, DocumentRequest},
     time::Timestamp,
 };
 use agora_files::{ExportedPriceList, ImportedPriceList, PriceListChange, ProductRequest, ReadFile, RowIssue};
@@ -181,8 +181,8 @@ fn plan(
         }
         let write = match (&change.create, known.get(&change.code)) {
             (_, Some((id, version))) => {
-                let operation = DocumentOperation::Patch(change.body().to_string());
-                Ok(Some((request(Some(*id), Some(*version), operation), Done::Changed)))
+                let request = DocumentRequest::patch::<PriceList>(*id, &change.body()).if_version(*version);
+                Ok(Some((request.into(), Done::Changed)))
             }
             (Some(new), None) => {
                 let created = plan.writes.iter().filter(|(_, done)| *done == Done::Created).count();
@@ -208,10 +208,6 @@ fn stored_list(view: &ReadView, code: &str) -> ApiResult<Option<(Document, Price
     let Some(document) = view.document_by_code::<PriceList>(code)? else { return Ok(None) };
     let list = document.read()?;
     Ok(Some((document, list)))
-}
-
-fn request(id: Option<Uid>, if_version: Option<u64>, operation: DocumentOperation) -> Command {
-    Command::Document(DocumentRequest { kind: PriceList::KIND.number, id, if_version, operation })
 }
 
 /// Returns the command that creates a price list with its prices, or `None` if its last day has passed.
@@ -240,5 +236,5 @@ fn new_list(
         return Ok(Err(Box::new(RowIssue::of("LIMIT_EXCEEDED", message))));
     }
     let list = PriceList { prices: change.prices.clone(), ..list };
-    Ok(Ok(Some(request(None, None, DocumentOperation::Create(json_text(&list))))))
+    Ok(Ok(Some(DocumentRequest::create(&list).into())))
 }

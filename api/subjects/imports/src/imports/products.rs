@@ -5,12 +5,12 @@
 use std::collections::HashMap;
 
 use agora_actors::{ReadView, ShopRules};
-use agora_api_base::{documents::json_text, request::body::parse, response::problem::ApiResult};
+use agora_api_base::{request::body::parse, response::problem::ApiResult};
 use agora_api_catalogue::product_bodies::ProductBody;
 use agora_domain::{
     AUDIT_LEVEL, Command, Sku, SkuId, Uid,
     catalogue::{Product, ProductFields, ProductStatus, RequestedSku, RequestedVariant, slug_of},
-    document::{DocumentBody, DocumentOperation, DocumentRequest, TERMS_LEVEL},
+    document::{DocumentRequest, TERMS_LEVEL},
     fields::{FieldOwner, FieldValues, GivenValues, OwnFields},
     markdown::to_plain,
 };
@@ -294,8 +294,8 @@ fn plan(view: &ReadView, fields: &ProductFields, changes_prices: bool) -> ApiRes
     if prices.is_empty() && change.clone().apply(Some(&before), || SkuId(Uid(0))).0 == before {
         return Ok(Ok(StepPlan::Nothing));
     }
-    let operation = DocumentOperation::Patch(json_text(&change));
-    Ok(Ok(StepPlan::Write(Box::new(request(Some(owner.id), Some(owner.version), operation)), Done::Changed)))
+    let request = DocumentRequest::patch::<Product>(owner.id, &change).if_version(owner.version);
+    Ok(Ok(StepPlan::write(request, Done::Changed)))
 }
 
 fn copy_comparisons(from: &RequestedVariant, to: &mut RequestedVariant) {
@@ -336,10 +336,5 @@ fn create(
         // Another product has it, so the shop makes a new one from the title.
         slug.clear();
     }
-    let operation = DocumentOperation::Create(json_text(&fields));
-    Ok(StepPlan::Write(Box::new(request(None, None, operation)), Done::Created))
-}
-
-fn request(id: Option<Uid>, if_version: Option<u64>, operation: DocumentOperation) -> Command {
-    Command::Document(DocumentRequest { kind: Product::KIND.number, id, if_version, operation })
+    Ok(StepPlan::write(fields.creation(), Done::Created))
 }

@@ -3,10 +3,10 @@
 use agora_actors::ReadView;
 use agora_api_base::{documents::json_text, response::problem::ApiResult};
 use agora_domain::{
-    Command, Uid,
+    Uid,
     annotation::AnnotatedKind,
     catalogue::{Product, slug_of},
-    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
+    document::{DocumentId, DocumentRequest},
     id::PrefixedId,
     reviews::Review,
     time::MINUTE_MS,
@@ -66,9 +66,7 @@ pub fn plan(view: &ReadView, row: &ImportedReview, pictures: &[String]) -> ApiRe
         code,
         ..Review::new(product, row.rating, row.written_at.0)
     };
-    let operation = DocumentOperation::Create(json_text(&review));
-    let request = DocumentRequest { kind: Review::KIND.number, id: None, if_version: None, operation };
-    Ok(Ok(StepPlan::Write(Box::new(Command::Document(request)), Done::Created)))
+    Ok(Ok(StepPlan::write(DocumentRequest::create(&review), Done::Created)))
 }
 
 /// Downloads the pictures of a new review if there are `servers`, and writes it.

@@ -4,14 +4,13 @@ use std::sync::Arc;
 
 use agora_actors::{ReadView, ShopRules, conditions::stored_variables};
 use agora_api_base::{
-    documents::json_text,
     response::{problem::ApiResult, warnings::NameCheck},
     shared::conditions::check_expressions,
 };
 use agora_domain::{
-    Command, Uid,
+    Uid,
     check::Check,
-    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    document::{DocumentBody, DocumentRequest},
     fields::{DEFINITIONS_MAX, FIELDS_MAX, FieldOwner, OwnField, OwnFields},
     pricing::{CheckedRule, TaxClass, TaxRate, TaxSettings},
 };
@@ -143,11 +142,11 @@ fn with_untaxed_class(mut tax: TaxSettings) -> Option<TaxSettings> {
 
 fn plan_class(view: &ReadView) -> ApiResult<StepPlan> {
     let id = TaxSettings::KIND.only_id();
-    let Some(tax) = with_untaxed_class(view.content(id)?.unwrap_or_default()) else { return Ok(StepPlan::Nothing) };
-    let if_version = view.document::<TaxSettings>(id.into())?.map(|document| document.version);
-    let operation = DocumentOperation::Put(json_text(&tax));
-    let request = DocumentRequest { kind: TaxSettings::KIND.number, id: Some(id), if_version, operation };
-    Ok(StepPlan::Write(Box::new(Command::Document(request)), Done::Changed))
+    let stored = view.stored::<TaxSettings>(id)?;
+    let if_version = stored.as_ref().map(|stored| stored.version);
+    let tax = stored.map(|stored| stored.content).unwrap_or_default();
+    let Some(tax) = with_untaxed_class(tax) else { return Ok(StepPlan::Nothing) };
+    Ok(StepPlan::write(DocumentRequest::put(id, &tax).if_version(if_version), Done::Changed))
 }
 
 fn plan_field(view: &ReadView, field: &OwnField) -> ApiResult<StepPlan> {
@@ -155,7 +154,5 @@ fn plan_field(view: &ReadView, field: &OwnField) -> ApiResult<StepPlan> {
         return Ok(StepPlan::Nothing);
     }
 
-    let operation = DocumentOperation::Create(json_text(field));
-    let request = DocumentRequest { kind: OwnField::KIND.number, id: None, if_version: None, operation };
-    Ok(StepPlan::Write(Box::new(Command::Document(request)), Done::Created))
+    Ok(StepPlan::write(DocumentRequest::create(field), Done::Created))
 }

@@ -9,23 +9,19 @@ use agora_api_base::{
         identity::read,
         mail_links::accepts_mail,
     },
-    documents::{change, json_text, path_id, show_written},
-    endpoint::{Call, odd_answer},
-    request::{
-        as_sent::SentRequest,
-        body::{Nothing, parse_or_empty},
-        headers,
-    },
+    documents::{self, DocumentView},
+    endpoint::{Call, NoBody},
+    request::{as_sent::SentRequest, headers},
     response::{
-        problem::{ApiResult, Code, FieldError, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, FieldError, Problem},
+        typed::{Accepted, Json},
     },
     shared::approvals::approval_rules,
 };
 use agora_domain::{
-    Answer, Command, Uid,
+    ErrorText, Uid,
     catalogue::{Import, ImportAction, ImportCounts, ImportReading, ImportResults, ImportStatus, ImportTable},
-    document::{AUDIT_LEVEL, DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
+    document::{AUDIT_LEVEL, DocumentBody, DocumentId, DocumentRequest},
     id::PrefixedId,
     media::FILE_NAME_CHARS_MAX,
     payments::GiftCard,
@@ -88,7 +84,10 @@ impl FilePlan {
             open: open
                 .map(|question| {
                     let name = question.id.name();
-                    let message = format!("{} For example {name}={}", question.text, question.answer);
+                    let message = ErrorText::new("{question} For example {name}={answer}")
+                        .with("question", &question.text)
+                        .with("name", name)
+                        .with("answer", &question.answer);
                     FieldError::parameter(name, "REQUIRED", message)
                 })
                 .collect(),
@@ -96,7 +95,7 @@ impl FilePlan {
     }
 }
 
-pub async fn start(mut call: Call) -> ApiResult<Reply> {
+pub async fn start(mut call: Call) -> ApiResult<Accepted<DocumentView<Import>>> {
     let query = call.query()?;
     let mut answers = preview::answers(&query)?;
     let (update_prices, pictures) = (switch(&query, "update_prices")?, switch(&query, "pictures")?.unwrap_or(false));
@@ -180,9 +179,7 @@ pub async fn start(mut call: Call) -> ApiResult<Reply> {
     };
     // Receiving and storing the file have time limits of their own.
     call.deadline = Instant::now() + Duration::from_millis(call.api.config.request_timeout_ms);
-    let operation = DocumentOperation::Create(json_text(&import));
-    let request = DocumentRequest { kind: Import::KIND.number, id: None, if_version: None, operation };
-    show(&sent.write(&call, Command::Document(request)).await?)
+    show(&sent.write(&call, DocumentRequest::create(&import).into()).await?)
 }
 
 /// Rejects a file before it is read and stored. The write decides the limit.
@@ -195,24 +192,17 @@ fn check_room(rows: &ReadView) -> ApiResult<()> {
     Err(Problem::new(Code::Overloaded, detail).after(Duration::from_secs(30)))
 }
 
-fn show(written: &Written) -> ApiResult<Reply> {
-    let Answer::Document(document) = &written.answer else { return Err(odd_answer(written)) };
-    let location = format!("{PATH}/{}", DocumentId::<Import>::from(document.id));
-    Ok(show_written::<Import>(written, document, Success::Accepted)?.at(location))
+fn show(written: &Written) -> ApiResult<Accepted<DocumentView<Import>>> {
+    Ok(documents::shown(written)?.at(documents::location::<Import>(written, PATH)?))
 }
 
 /// `POST /imports/{import_id}/cancel`
-pub async fn cancel(mut call: Call) -> ApiResult<Reply> {
-    let id = path_id::<Import>(&call)?;
-    let Nothing {} = parse_or_empty(&call.body().await?)?;
+pub async fn cancel(call: Call, id: DocumentId<Import>, _: NoBody) -> ApiResult<Json<DocumentView<Import>>> {
     let rows = read(&call.api, Consistency::Linearizable, None).await?;
     let import: Option<Import> = rows.content(id.uid())?;
     drop(rows);
     if let Some(import) = import {
         access::check_may_write(call.caller, access::kind_of(&import)?)?;
     }
-    let cancel = DocumentOperation::Perform(json_text(&ImportAction::Cancel));
-    let written = change::<Import>(&call, id, None, cancel).await?;
-    let Answer::Document(document) = &written.answer else { return Err(odd_answer(&written)) };
-    show_written::<Import>(&written, document, Success::Ok)
+    documents::shown(&call.write(DocumentRequest::perform::<Import>(id.uid(), &ImportAction::Cancel)).await?)
 }

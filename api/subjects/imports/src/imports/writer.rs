@@ -13,7 +13,7 @@ use agora_api_base::{
 use agora_domain::{
     Answer, Command, KeyRef, Rejection, Uid,
     catalogue::{Import, ImportPart},
-    document::{DocumentBody, DocumentOperation, DocumentRequest, RefusalCode, state::UnreadableBody},
+    document::{DocumentBody, DocumentRequest, RefusalCode, state::UnreadableBody},
     people::{Actor, Requester},
 };
 use agora_files::RowIssue;
@@ -44,6 +44,12 @@ pub enum Done {
 pub enum StepPlan {
     Nothing,
     Write(Box<Command>, Done),
+}
+
+impl StepPlan {
+    pub fn write(request: DocumentRequest, done: Done) -> Self {
+        Self::Write(Box::new(request.into()), done)
+    }
 }
 
 /// The plan of a step or the reason why it fails, and its warnings.
@@ -209,9 +215,7 @@ impl ImportWriter {
     /// [`StoppedImport`]
     pub async fn remove_parts(&self, ids: Vec<Uid>) -> Result<(), StoppedImport> {
         for id in ids {
-            let (kind, operation) = (ImportPart::KIND.number, DocumentOperation::Remove);
-            let remove = Command::Document(DocumentRequest { kind, id: Some(id), if_version: None, operation });
-            let request = write_once(&self.api, remove);
+            let request = write_once(&self.api, DocumentRequest::remove::<ImportPart>(id).into());
             // If the part is no longer there, another node was faster.
             let _ = self.submit(request.key, request.command).await?;
         }

@@ -4,17 +4,14 @@ use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use agora_actors::{JobResult, ReadView, block_in_place};
 use agora_api_base::{
-    documents::{
-        json_text,
-        own_writes::{accepted, write_once},
-    },
+    documents::own_writes::{accepted, write_once},
     response::problem::{ApiResult, Code, Problem},
     state::ApiState,
 };
 use agora_domain::{
-    Answer, Command, Uid,
+    Answer, Uid,
     catalogue::{Import, ImportAction, ImportCounts, ImportReport, ImportResults, ImportStatus},
-    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    document::DocumentRequest,
     id::PrefixedId,
     people::{Actor, Origin, Requester},
 };
@@ -522,10 +519,8 @@ impl ImportProgress {
             is_last: end.is_some(),
             error: end.and_then(|end| end.error),
         };
-        let operation = DocumentOperation::Perform(json_text(&ImportAction::Report(Box::new(report))));
-        let (kind, id) = (Import::KIND.number, Some(writer.import));
-        let command = Command::Document(DocumentRequest { kind, id, if_version: None, operation });
-        let request = write_once(&writer.api, command);
+        let request = DocumentRequest::perform::<Import>(writer.import, &ImportAction::Report(Box::new(report)));
+        let request = write_once(&writer.api, request.into());
         let written = accepted(writer.submit(request.key, request.command).await??)?;
         self.reported = self.done;
         let Answer::Document(document) = &written.answer else {

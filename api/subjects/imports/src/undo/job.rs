@@ -1,13 +1,10 @@
 //! What imports and bulk changes have in common for an undo.
 
-use agora_api_base::{
-    documents::json_text,
-    response::problem::{ApiResult, Code, Details, Problem},
-};
+use agora_api_base::response::problem::{ApiResult, Code, Details, Problem};
 use agora_domain::{
     Document, Uid,
     catalogue::{BulkAction, BulkChange, BulkStatus, Import, ImportAction, JobUndo, UndoStatus},
-    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    document::{DocumentBody, DocumentRequest},
     time::DAY_MS,
 };
 use serde_json::json;
@@ -66,12 +63,12 @@ impl UndoneJob {
     /// Returns the request that stores the progress.
     pub fn report(&self, undo: JobUndo, if_version: Option<u64>) -> DocumentRequest {
         let Document { kind, id, .. } = self.document;
-        let action = if kind == Import::KIND.number {
-            json_text(&ImportAction::Undo(undo))
+        let request = if kind == Import::KIND.number {
+            DocumentRequest::perform::<Import>(id, &ImportAction::Undo(undo))
         } else {
-            json_text(&BulkAction::Undo(undo))
+            DocumentRequest::perform::<BulkChange>(id, &BulkAction::Undo(undo))
         };
-        DocumentRequest { kind, id: Some(id), if_version, operation: DocumentOperation::Perform(action) }
+        request.if_version(if_version)
     }
 }
 

@@ -4,10 +4,7 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use agora_actors::{ReadView, Shop, ShopRules, read::EarlierState};
-use agora_api_base::{
-    documents::json_text,
-    response::problem::{ApiResult, Problem},
-};
+use agora_api_base::response::problem::{ApiResult, Problem};
 use agora_domain::{
     AccountId, Command, Document, Money, Sku, SkuId, Uid,
     buyers::{Customer, CustomerAction},
@@ -59,9 +56,14 @@ impl UndoStep {
         })
     }
 
-    fn write(&mut self, document: &Document, operation: DocumentOperation) {
-        self.is_removal = operation == DocumentOperation::Remove;
-        self.commands.push(Command::Document(request(document, operation)));
+    /// Adds a request that applies only to this version of `document`.
+    fn write(&mut self, document: &Document, request: DocumentRequest) {
+        self.is_removal = request.operation == DocumentOperation::Remove;
+        self.commands.push(request.if_version(document.version).into());
+    }
+
+    fn remove(&mut self, document: &Document) {
+        self.write(document, DocumentRequest::of_kind(document.kind, Some(document.id), DocumentOperation::Remove));
     }
 
     fn change_terms(&mut self, sku: &Sku, price: Option<Money>, sellable: Option<bool>, unlists: bool) {
@@ -134,18 +136,17 @@ impl<'a> UndoPlanner<'a> {
             None if document.kind == Customer::KIND.number => {
                 // An erasure in the name of staff would also reach the corrected import, by the e-mail address.
                 let erasure = Erasure::new(AccountId(document.id), None, Actor::Timer.to_string());
-                let operation = DocumentOperation::Create(json_text(&erasure));
                 let discard = CustomerAction::Discard { at: Timestamp::clamped(self.now_ms) };
                 step.is_removal = true;
                 step.commands.push(Command::Documents(vec![
-                    request(document, DocumentOperation::Perform(json_text(&discard))),
-                    DocumentRequest { kind: Erasure::KIND.number, id: None, if_version: None, operation },
+                    DocumentRequest::perform::<Customer>(document.id, &discard).if_version(document.version),
+                    DocumentRequest::create(&erasure),
                 ]));
             }
-            None => step.write(document, DocumentOperation::Remove),
+            None => step.remove(document),
             Some(_) if !object.is_reverted && self.must_be_archived(document)? => {
                 let archive = ProductAction::Archive { paused_variants: Vec::new() };
-                step.write(document, DocumentOperation::Perform(json_text(&archive)));
+                step.write(document, DocumentRequest::perform::<Product>(document.id, &archive));
             }
             Some(_) => {}
         }
@@ -200,7 +201,8 @@ impl<'a> UndoPlanner<'a> {
         }
 
         if content != present && !object.is_reverted {
-            step.write(document, DocumentOperation::Put(content.to_string()));
+            let operation = DocumentOperation::Put(content.to_string());
+            step.write(document, DocumentRequest::of_kind(document.kind, Some(document.id), operation));
         }
         Ok(())
     }
@@ -228,9 +230,9 @@ impl<'a> UndoPlanner<'a> {
 
         // An edit of an order reads the lists of its bill.
         if object.is_created && list.prices.is_empty() && !self.footprint.billed_lists.contains(&list.code) {
-            step.write(document, DocumentOperation::Remove);
+            step.remove(document);
         } else if !object.is_reverted && list != document.read::<PriceList>()? {
-            step.write(document, DocumentOperation::Put(json_text(&list)));
+            step.write(document, DocumentRequest::put(document.id, &list));
         }
 
         let displaced = price_lists::displaced(self.view, document.id, &object.writes, &list)?;
@@ -238,13 +240,7 @@ impl<'a> UndoPlanner<'a> {
         let Some(mut displaced) = displaced.filter(is_open) else { return Ok(()) };
         price_lists::keep_later_sales(&mut displaced, &|price| has_later_sale(price.sku_id), &mut step.kept);
         if !displaced.prices.is_empty() {
-            let operation = DocumentOperation::Create(json_text(&displaced));
-            step.commands.push(Command::Document(DocumentRequest {
-                kind: document.kind,
-                id: None,
-                if_version: None,
-                operation,
-            }));
+            step.commands.push(DocumentRequest::create(&displaced).into());
         }
         Ok(())
     }
@@ -280,7 +276,7 @@ impl<'a> UndoPlanner<'a> {
         if is_of_older_sku && (object.is_reverted || self.obstacles.is_edited((document.kind, document.id))?) {
             step.reason = Some(ConflictReason::Changed);
         } else if self.obstacles.of(sku.0)?.is_none() {
-            step.write(document, DocumentOperation::Remove);
+            step.remove(document);
         }
         Ok(())
     }
@@ -353,10 +349,6 @@ impl<'a> UndoPlanner<'a> {
             }
         }
     }
-}
-
-fn request(document: &Document, operation: DocumentOperation) -> DocumentRequest {
-    DocumentRequest { kind: document.kind, id: Some(document.id), if_version: Some(document.version), operation }
 }
 
 fn sku_in(content: &Value) -> Option<SkuId> {

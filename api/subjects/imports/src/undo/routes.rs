@@ -5,23 +5,18 @@ use std::collections::BTreeMap;
 use agora_actors::{Consistency, ReadView, Shop};
 use agora_api_base::{
     access::{auth::Access, identity::read},
-    documents::{self, DocumentView, path_id, show_written},
-    endpoint::{Call, Endpoint, written_document},
+    documents::{self, DocumentView, path_id},
+    endpoint::{Call, Endpoint, NoBody},
     pacer::Pacer,
-    request::{
-        as_sent::SentRequest,
-        body::{Nothing, parse_or_empty},
-        headers::Reading,
-    },
+    request::{as_sent::SentRequest, headers::Reading},
     response::{
         page::PageView,
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
+        typed::{Accepted, Json},
     },
     slots::WorkSlots,
 };
 use agora_domain::{
-    Command,
     catalogue::{BulkChange, Import, ImportPart, JobUndo, UndoStatus},
     document::{DocumentBody, TERMS_LEVEL},
     people::{Actor, Permission},
@@ -59,20 +54,15 @@ fn endpoints_of<T: DocumentBody>([previewing, starting, listing]: [(&'static str
             .needs(Permission::CatalogWrite)
             .requires(Access::Shop)
             .about("Returns what an undo would remove and restore now, and what it would leave. Changes nothing.")
-            .optional_body::<Nothing>()
-            .may_fail_with(&[Code::InvalidTransition, Code::NotFound])
-            .returns::<UndoPreview>(),
-        Endpoint::write(Method::POST, starting.0, starting.1, start)
+            .may_fail_with(&[Code::InvalidTransition, Code::NotFound]),
+        Endpoint::write(Method::POST, starting.0, starting.1, start::<T>)
             .needs(Permission::CatalogWrite)
             .about("Starts to take back what the job did. Later orders, stock movements and edits stay.")
-            .optional_body::<Nothing>()
-            .may_fail_with(&[Code::InvalidTransition])
-            .starts::<DocumentView<T>>(),
+            .may_fail_with(&[Code::InvalidTransition]),
         Endpoint::get(listing.0, Access::Shop, listing.1, list_conflicts)
             .needs(Permission::CatalogRead)
             .about("Lists what the latest undo has left, and why. The list is kept for 30 days.")
-            .reads(&["limit", "cursor"])
-            .returns::<PageView<UndoConflict>>(),
+            .reads(&["limit", "cursor"]),
     ]
 }
 
@@ -107,8 +97,7 @@ fn find(call: &Call, view: &ReadView) -> ApiResult<UndoneJob> {
 }
 
 /// Returns the job in the path, if the caller could have started it.
-async fn find_to_undo(call: &mut Call) -> ApiResult<(ReadView, UndoneJob)> {
-    let Nothing {} = parse_or_empty(&call.body().await?)?;
+async fn find_to_undo(call: &Call) -> ApiResult<(ReadView, UndoneJob)> {
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     call.require_level(TERMS_LEVEL)?;
     let job = find(call, &view)?;
@@ -125,8 +114,8 @@ async fn find_to_undo(call: &mut Call) -> ApiResult<(ReadView, UndoneJob)> {
     Ok((view, job))
 }
 
-async fn start(mut call: Call) -> ApiResult<Reply> {
-    let (view, job) = find_to_undo(&mut call).await?;
+async fn start<T: DocumentBody>(call: Call, _: NoBody) -> ApiResult<Accepted<DocumentView<T>>> {
+    let (view, job) = find_to_undo(&call).await?;
     let sent = SentRequest::of_content(&call, &view, &job.document.id.0.to_be_bytes())?;
     drop(view);
     if !sent.is_key_used() {
@@ -142,23 +131,20 @@ async fn start(mut call: Call) -> ApiResult<Reply> {
         conflicts: 0,
         error: None,
     };
-    let written = call.write_under(sent.key, Command::Document(job.report(undo, None))).await?;
-
-    let document = written_document(&written)?;
-    let show = if document.kind == Import::KIND.number { show_written::<Import> } else { show_written::<BulkChange> };
-    Ok(show(&written, document, Success::Accepted)?.at(call.uri.path().trim_end_matches("/undo").to_owned()))
+    let written = call.write_under(sent.key, job.report(undo, None)).await?;
+    Ok(documents::shown(&written)?.at(call.uri.path().trim_end_matches("/undo").to_owned()))
 }
 
-async fn preview(mut call: Call) -> ApiResult<Reply> {
-    let (view, job) = find_to_undo(&mut call).await?;
+async fn preview(call: Call, _: NoBody) -> ApiResult<Json<UndoPreview>> {
+    let (view, job) = find_to_undo(&call).await?;
     job.check_can_begin(call.api.shop.wall_ms())?;
     let busy = || Problem::new(Code::Overloaded, "other previews are being made: repeat the request");
     let slot = PREVIEWS.try_take(&call.api).ok_or_else(busy)?;
 
     let shop = call.api.shop.clone();
-    let rehearsal = call.api.shop.run_blocking(move || -> ApiResult<Reply> {
+    let rehearsal = call.api.shop.run_blocking(move || -> ApiResult<Json<UndoPreview>> {
         let _slot = slot;
-        Ok(Reply::json(Success::Ok, &rehearse(&shop, &view, &job)?).read(view.index(), view.staleness()))
+        Ok(Json::new(&rehearse(&shop, &view, &job)?).read(&view))
     });
     rehearsal.await.map_err(Problem::storage)?
 }
@@ -192,9 +178,9 @@ fn rehearse(shop: &Shop, view: &ReadView, job: &UndoneJob) -> ApiResult<UndoPrev
     Ok(UndoPreview { effects: effects.collect(), conflicts })
 }
 
-async fn list_conflicts(call: Call) -> ApiResult<Reply> {
+async fn list_conflicts(call: Call) -> ApiResult<Json<PageView<UndoConflict>>> {
     let job = find(&call, &call.view(Reading::One).await?)?;
-    documents::page::<ImportPart, _>(&call, ImportPart::of(job.conflicts_owner()), |view, part| {
+    documents::page_of::<ImportPart, _>(&call, ImportPart::of(job.conflicts_owner()), |view, part| {
         let ImportPart { data, .. } = part.read()?;
         serde_json::from_str::<UndoConflict>(&data).map_err(Problem::storage)?.named(view).map(Some)
     })
