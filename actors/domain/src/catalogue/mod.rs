@@ -14,6 +14,7 @@ mod product;
 mod product_edit;
 mod product_gap;
 mod product_request;
+mod product_text;
 mod slug;
 mod translation;
 mod variant_options;
@@ -47,6 +48,7 @@ pub use product::{
 pub use product_edit::{EDITED_TAGS_MAX, PriceFormula, ProductEdit, SaleFormula};
 pub use product_gap::ProductGap;
 pub use product_request::{OmittedFields, ProductFields, RequestedSku, RequestedVariant, SkuOfVariant, sku_name};
+pub use product_text::{MainText, PRODUCT_TEXTS, ProductText, ProductTexts, TextField};
 pub use slug::{SLUG_CHARS_MAX, numbered_slug, slug_of};
 pub use translation::{TranslatedOption, Translation};
 pub use variant_sale::{VariantSale, lists_with_sales};

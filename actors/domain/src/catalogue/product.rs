@@ -15,6 +15,7 @@ use super::{
     manufacturer::{Manufacturer, PRODUCTS_BY_MANUFACTURER},
     measure::ContentMeasure,
     picture::ProductPicture,
+    product_text::PRODUCT_TEXTS,
 };
 use crate::{
     document::{
@@ -324,8 +325,9 @@ impl Product {
         self.hidden = false;
         self.manufacturer_id = None;
         self.safety_warnings = None;
-        self.seo_title = None;
-        self.seo_description = None;
+        for text in PRODUCT_TEXTS {
+            text.stored.set(&mut self, None);
+        }
         for variant in &mut self.variants {
             variant.picture = None;
         }

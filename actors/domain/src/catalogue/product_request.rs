@@ -16,6 +16,7 @@ use super::{
         CompareAtKind, DescriptionFormat, PAUSED_BYTES, PRODUCT_BYTES_MAX, Product, ProductAction, ProductStatus,
         ProductVariant, WithdrawalException,
     },
+    product_text::PRODUCT_TEXTS,
     translation::Translation,
     variant_sale::VariantSale,
 };
@@ -284,6 +285,11 @@ impl ProductFields {
     /// variants. `before` is `None` for a new product. `next_id` returns the ids of new SKUs.
     pub fn apply(self, before: Option<&Product>, mut next_id: impl FnMut() -> SkuId) -> (Product, Vec<SkuOfVariant>) {
         let mut product = before.cloned().unwrap_or_default();
+        for text in PRODUCT_TEXTS {
+            if let Some(value) = text.requested.of(&self) {
+                text.stored.set(&mut product, value.clone());
+            }
+        }
         set(&mut product.title, self.title);
         set(&mut product.slug, self.slug);
         set(&mut product.description, self.description);
@@ -303,8 +309,6 @@ impl ProductFields {
         set(&mut product.withdrawal_exception, self.withdrawal_exception);
         set(&mut product.manufacturer_id, self.manufacturer_id);
         set(&mut product.safety_warnings, self.safety_warnings);
-        set(&mut product.seo_title, self.seo_title);
-        set(&mut product.seo_description, self.seo_description);
         product.fields = self.fields.applied_to(product.fields);
         if let Some(external_id) = self.external_id {
             product.external_id = Some(external_id).filter(|id| !id.is_empty());

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::{
     category::Category,
     product::{DescriptionFormat, Product},
+    product_text::{MainText, PRODUCT_TEXTS},
 };
 use crate::{
     document::{
@@ -112,20 +113,29 @@ impl Translation {
         self.options.iter().find(|one| one.option == option && one.value.is_none()).map(|one| &one.text)
     }
 
+    fn has(&self, text: MainText) -> bool {
+        match text {
+            MainText::Title => self.name.is_some(),
+            MainText::Description => self.description.is_some(),
+        }
+    }
+
     /// Replaces the texts of a product. An option keeps its values if two of them would read the same,
     /// because buyers could not choose between them. Returns whether none had to.
     pub fn apply(&self, product: &mut Product) -> bool {
         if let Some(name) = &self.name {
             product.title.clone_from(name);
-            product.seo_title = None;
         }
         if let Some(description) = &self.description {
             product.description.clone_from(description);
-            product.seo_description = None;
             product.description_format = DescriptionFormat::Markdown;
         }
-        product.seo_title = self.seo_title.clone().or(product.seo_title.take());
-        product.seo_description = self.seo_description.clone().or(product.seo_description.take());
+        for text in PRODUCT_TEXTS {
+            let translated = text.translated.of(self);
+            if translated.is_some() || text.stands_for.is_some_and(|main| self.has(main)) {
+                text.stored.set(product, translated.cloned());
+            }
+        }
         if let (Some(own), Some(translated)) = (&mut product.safety_warnings, &self.safety_warnings) {
             let is_current = self.warnings_digest == Some(Self::digest_of(own));
             *own = if is_current { translated.clone() } else { format!("{translated}\n{own}") };

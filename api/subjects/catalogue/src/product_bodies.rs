@@ -255,18 +255,9 @@ impl ProductBody {
                 .map(|days| check.value("/extra_delivery_days", days).filter(|days| *days > 0)),
             withdrawal_exception: self.withdrawal_exception.0,
             manufacturer_id: self.manufacturer_id.0.map(|id| check.value("/manufacturer_id", id)),
-            safety_warnings: self
-                .safety_warnings
-                .0
-                .map(|text| check.value("/safety_warnings", text).filter(|text| !text.trim().is_empty())),
-            seo_title: self
-                .seo_title
-                .0
-                .map(|text| check.value("/seo_title", text).filter(|text| !text.trim().is_empty())),
-            seo_description: self
-                .seo_description
-                .0
-                .map(|text| check.value("/seo_description", text).filter(|text| !text.trim().is_empty())),
+            safety_warnings: optional_text(check, "/safety_warnings", self.safety_warnings),
+            seo_title: optional_text(check, "/seo_title", self.seo_title),
+            seo_description: optional_text(check, "/seo_description", self.seo_description),
             category_ids: check.value("/category_ids", self.category_ids).map(|ids| {
                 let mut seen = BTreeSet::new();
                 ids.into_iter().filter(|id| seen.insert(id.uid())).collect()
@@ -286,6 +277,15 @@ impl ProductBody {
             ..ProductFields::default()
         }
     }
+}
+
+/// A blank text removes the stored one, as null does.
+fn optional_text<const MAX: usize>(
+    check: &mut Check,
+    at: &str,
+    given: Omittable<Option<FreeText<MAX>>>,
+) -> Option<Option<String>> {
+    given.0.map(|text| check.value(at, text).filter(|text| !text.trim().is_empty()))
 }
 
 fn checked_attributes(

@@ -18,7 +18,7 @@ use agora_api_base::{
 };
 use agora_domain::{
     AUDIT_LEVEL,
-    catalogue::{Product, ProductFields, RequestedSku, RequestedVariant, Translation},
+    catalogue::{PRODUCT_TEXTS, Product, ProductFields, RequestedSku, RequestedVariant},
     command::{CODE_CHARS_MAX, NAME_CHARS_MAX},
     document::{CodedRefusal, DocumentId},
     id::PrefixedId,
@@ -70,14 +70,13 @@ async fn duplicate(
         let mut fields = copy_of(&rows, &documents::find(&rows, id)?.read()?)?;
         let keeps_title = title.is_none() || title == fields.title;
         for language in call.api.storable_languages() {
-            let Some(one) = rows.translation(id.uid(), language)? else { continue };
+            let Some(mut translation) = rows.translation(id.uid(), language)? else { continue };
             // Buyers would otherwise see the original's title in this language.
-            fields.translations.push(Translation {
-                name: one.name.filter(|_| keeps_title),
-                seo_title: None,
-                seo_description: None,
-                ..one
-            });
+            translation.name = translation.name.filter(|_| keeps_title);
+            for text in PRODUCT_TEXTS.iter().filter(|text| text.stands_for.is_some()) {
+                text.translated.set(&mut translation, None);
+            }
+            fields.translations.push(translation);
         }
         drop(rows);
         let copy = ProductFields { title: title.or(fields.title), ..fields };

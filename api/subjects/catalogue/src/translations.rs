@@ -25,7 +25,7 @@ use agora_api_base::{
 };
 use agora_domain::{
     Document, Uid,
-    catalogue::{Category, DescriptionFormat, Product, Translation},
+    catalogue::{Category, DescriptionFormat, PRODUCT_TEXTS, Product, ProductTexts, Translation},
     check::Check,
     command::NAME_CHARS_MAX,
     document::{BODY_BYTES_MAX, DocumentBody, DocumentId, DocumentRequest, ListKey},
@@ -106,17 +106,20 @@ struct TranslationState {
 pub fn checked(mut translation: Translation, check: &mut Check) -> Translation {
     let description = translation.description.take().filter(|text| !text.trim().is_empty());
     translation.description = description.and_then(|text| check.read("/description", Markdown::<BODY_BYTES_MAX>(text)));
-    for (at, field) in
-        [("/safety_warnings", &mut translation.safety_warnings), ("/seo_description", &mut translation.seo_description)]
-    {
-        let text = field.take().filter(|text| !text.trim().is_empty());
-        *field = text.and_then(|text| check.long_text(format_args!("{at}"), text, BODY_BYTES_MAX));
+    translation.safety_warnings = long_text(check, "safety_warnings", translation.safety_warnings.as_ref());
+    for text in PRODUCT_TEXTS.iter().filter(|text| !text.is_one_line) {
+        let value = long_text(check, text.name, text.translated.of(&translation));
+        text.translated.set(&mut translation, value);
     }
-    for (at, title) in [("/name", &translation.name), ("/seo_title", &translation.seo_title)] {
-        if let Some(title) = title {
-            check.label(format_args!("{at}"), title, NAME_CHARS_MAX);
+
+    let lines = PRODUCT_TEXTS.iter().filter(|text| text.is_one_line);
+    let lines = lines.map(|text| (text.name, text.translated.of(&translation)));
+    for (name, line) in [("name", translation.name.as_ref())].into_iter().chain(lines) {
+        if let Some(line) = line {
+            check.label(format_args!("/{name}"), line, NAME_CHARS_MAX);
         }
     }
+
     let mut seen = BTreeSet::new();
     for (row, one) in translation.options.iter().enumerate() {
         for (field, text) in [("option", Some(&one.option)), ("value", one.value.as_ref()), ("text", Some(&one.text))] {
@@ -131,6 +134,11 @@ pub fn checked(mut translation: Translation, check: &mut Check) -> Translation {
     translation
 }
 
+fn long_text(check: &mut Check, name: &str, text: Option<&String>) -> Option<String> {
+    let text = text.filter(|text| !text.trim().is_empty())?;
+    check.long_text(format_args!("/{name}"), text.clone(), BODY_BYTES_MAX)
+}
+
 /// The texts that can be translated.
 #[derive(Serialize, JsonSchema)]
 struct OriginalTexts {
@@ -143,12 +151,9 @@ struct OriginalTexts {
     /// Absent for a category, and for a product without any.
     #[serde(skip_serializing_if = "Option::is_none")]
     safety_warnings: Option<String>,
-    /// The title in search results, if the product has its own.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    seo_title: Option<String>,
-    /// The text in search results, if the product has its own.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    seo_description: Option<String>,
+    #[serde(flatten)]
+    #[schemars(schema_with = "ProductTexts::original_schema")]
+    further: ProductTexts,
     /// Changes with these texts.
     digest: String,
 }
@@ -164,7 +169,8 @@ struct OriginalOption {
 impl OriginalTexts {
     /// Takes a product or a category.
     fn of(document: &Document) -> ApiResult<Self> {
-        let mut further: [Option<String>; 3] = Default::default();
+        let mut safety_warnings = None;
+        let mut further = ProductTexts::default();
         let (name, description, description_format, options) = if document.kind == Product::KIND.number {
             let product: Product = document.read()?;
             let options = product.options.iter().enumerate().map(|(at, name)| {
@@ -174,7 +180,8 @@ impl OriginalTexts {
                 OriginalOption { name: name.clone(), values }
             });
             let options: Vec<_> = options.collect();
-            further = [product.safety_warnings, product.seo_title, product.seo_description];
+            further = ProductTexts::of(&product);
+            safety_warnings = product.safety_warnings;
             (product.title, product.description, product.description_format, options)
         } else {
             let category: Category = document.read()?;
@@ -184,10 +191,9 @@ impl OriginalTexts {
         let words: BTreeSet<(&String, BTreeSet<&String>)> =
             options.iter().map(|option| (&option.name, option.values.iter().collect())).collect();
         let mut texts = json!([name, description, words]).to_string();
-        texts.extend(further.iter().flatten().map(String::as_str));
+        texts.extend(safety_warnings.as_deref().into_iter().chain(further.values()));
         let digest = Uid::hash_of(texts.as_bytes()).to_string();
-        let [safety_warnings, seo_title, seo_description] = further;
-        Ok(Self { name, description, description_format, options, safety_warnings, seo_title, seo_description, digest })
+        Ok(Self { name, description, description_format, options, safety_warnings, further, digest })
     }
 
     /// Values such as `XL` often need no translation, so they do not count.
@@ -314,11 +320,8 @@ async fn put(
             let stored = reader.rows.translation(place.object, place.language)?.unwrap_or_default();
             let is_current = *translation.original_digest.get_or_insert_with(|| texts.digest.clone()) == texts.digest;
 
-            if write.given.get("seo_title").is_none() {
-                translation.seo_title = stored.seo_title;
-            }
-            if write.given.get("seo_description").is_none() {
-                translation.seo_description = stored.seo_description;
+            for text in PRODUCT_TEXTS.iter().filter(|text| write.given.get(text.name).is_none()) {
+                text.translated.set(&mut translation, text.translated.of(&stored).cloned());
             }
 
             translation.warnings_digest = stored.warnings_digest;

@@ -9,7 +9,7 @@ use agora_api_base::{request::body::parse, response::problem::ApiResult};
 use agora_api_catalogue::product_bodies::ProductBody;
 use agora_domain::{
     AUDIT_LEVEL, Command, Sku, SkuId, Uid,
-    catalogue::{Product, ProductFields, ProductStatus, RequestedSku, RequestedVariant, slug_of},
+    catalogue::{PRODUCT_TEXTS, Product, ProductFields, ProductStatus, RequestedSku, RequestedVariant, slug_of},
     document::{DocumentRequest, TERMS_LEVEL},
     fields::{FieldOwner, FieldValues, GivenValues, OwnFields},
     markdown::to_plain,
@@ -115,10 +115,12 @@ pub async fn write(
     let rules = writer.api.shop.rules()?;
     let done = match fields(product, categories, &rules.fields) {
         Ok(mut fields) => {
-            // Nodes of release 0.8 import such a file without these values.
-            if writer.api.shop.cluster().journal().feature_level() < TERMS_LEVEL {
-                fields.seo_title = None;
-                fields.seo_description = None;
+            // Nodes of an earlier release import such a file without these values.
+            let level = writer.api.shop.cluster().journal().feature_level();
+            for text in PRODUCT_TEXTS.iter().filter(|text| level < text.level()) {
+                text.requested.set(&mut fields, None);
+            }
+            if level < TERMS_LEVEL {
                 for variant in fields.variants.iter_mut().flatten() {
                     if variant.gift_card.take().is_some() {
                         fields.status = Some(ProductStatus::Draft);
@@ -218,12 +220,8 @@ fn plan(view: &ReadView, fields: &ProductFields, changes_prices: bool) -> ApiRes
         }
         _ => false,
     };
-    if owner.is_some()
-        && variants.iter().all(is_unchanged)
-        && !fields.has_own_fields()
-        && fields.seo_title.is_none()
-        && fields.seo_description.is_none()
-    {
+    let has_texts = PRODUCT_TEXTS.iter().any(|text| text.requested.of(fields).is_some());
+    if owner.is_some() && variants.iter().all(is_unchanged) && !fields.has_own_fields() && !has_texts {
         return Ok(Ok(StepPlan::Nothing));
     }
 
@@ -283,14 +281,15 @@ fn plan(view: &ReadView, fields: &ProductFields, changes_prices: bool) -> ApiRes
     }
     requested.extend(new);
 
-    let change = ProductFields {
+    let mut change = ProductFields {
         options: fields.options.clone().filter(|_| gets_codes),
         variants: Some(requested),
         fields: new_values(&fields.fields, &before.fields),
-        seo_title: fields.seo_title.clone().filter(|_| before.seo_title.is_none()),
-        seo_description: fields.seo_description.clone().filter(|_| before.seo_description.is_none()),
         ..ProductFields::default()
     };
+    for text in PRODUCT_TEXTS.iter().filter(|text| text.stored.of(&before).is_none()) {
+        text.requested.set(&mut change, text.requested.of(fields).cloned());
+    }
     if prices.is_empty() && change.clone().apply(Some(&before), || SkuId(Uid(0))).0 == before {
         return Ok(Ok(StepPlan::Nothing));
     }
