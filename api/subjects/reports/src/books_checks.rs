@@ -6,19 +6,16 @@ use std::{collections::BTreeMap, ops::ControlFlow, time::Duration};
 
 use agora_actors::{Job, ReadView, read::PAGE_MAX};
 use agora_api_base::{
-    documents::{
-        json_text,
-        own_writes::{accepted, write_once},
-    },
+    documents::own_writes::{accepted, write_once},
     kinds::{BooksCheck, BooksOutcome},
     response::{problem::ApiResult, time::ShopZone},
     shared::settings::settings_in,
     state::ApiState,
 };
 use agora_domain::{
-    AUDIT_LEVEL, Command, Currency,
+    AUDIT_LEVEL, Currency,
     books::{BooksDifference, BooksResult, BooksRule},
-    document::{DocumentBody, DocumentOperation, DocumentRequest, ListKey, TERMS_LEVEL},
+    document::{DocumentRequest, ListKey, TERMS_LEVEL},
     ledger::LedgerAccount,
     time::HOUR_MS,
 };
@@ -53,7 +50,7 @@ async fn run(api: &ApiState, job: &Job) -> ApiResult<()> {
         if Instant::now() >= schedule_at {
             schedule_at = Instant::now() + SCHEDULE_INTERVAL;
             if is_due(api, job.log_time_ms())? {
-                write(api, Command::Document(BooksCheck::creation(None))).await?;
+                write(api, BooksCheck::creation(None)).await?;
             }
         }
         finish_running(api).await?;
@@ -93,10 +90,8 @@ async fn finish_running(api: &ApiState) -> ApiResult<()> {
         }
     };
     for check in running {
-        let operation = DocumentOperation::Perform(json_text(&outcome));
-        let (id, if_version) = (Some(check.id), Some(check.version));
-        let request = DocumentRequest { kind: BooksCheck::KIND.number, id, if_version, operation };
-        if let Err(problem) = write(api, Command::Document(request)).await {
+        let request = DocumentRequest::perform::<BooksCheck>(check.id, &outcome).if_version(check.version);
+        if let Err(problem) = write(api, request).await {
             sleep(FAILURE_PAUSE).await;
             return Err(problem);
         }
@@ -163,6 +158,6 @@ async fn reported_sales(api: &ApiState, as_of: u64) -> Option<BTreeMap<Currency,
     summing.await.ok()?
 }
 
-async fn write(api: &ApiState, command: Command) -> ApiResult<()> {
-    accepted(api.shop.submit(write_once(api, command), Instant::now() + WRITE_TIMEOUT).await?).map(drop)
+async fn write(api: &ApiState, request: DocumentRequest) -> ApiResult<()> {
+    accepted(api.shop.submit(write_once(api, request.into()), Instant::now() + WRITE_TIMEOUT).await?).map(drop)
 }

@@ -21,10 +21,10 @@ use agora_api_base::{
     response::{
         money::MoneyView,
         page::PageView,
-        problem::{ApiResult, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Problem},
         text::Text,
         time::Time,
+        typed::Json,
     },
 };
 use agora_domain::{AccountId, Currency, Money, Order, OrderId, Uid, catalogue::PriceList, people::Permission};
@@ -48,8 +48,7 @@ pub fn endpoints() -> Vec<Endpoint> {
                 "Lists the orders of a period that have saved the most by price lists, discounts, gifts and bundles.",
             )
             .reads(&["from", "to", "limit", "cursor"])
-            .describes(period::parameter)
-            .returns::<DiscountReportView>(),
+            .describes(period::parameter),
     ]
 }
 
@@ -198,7 +197,7 @@ fn describe(call: &Call, rows: &ReadView, order: &Order) -> ApiResult<Discounted
     })
 }
 
-async fn report(call: Call) -> ApiResult<Reply> {
+async fn report(call: Call) -> ApiResult<Json<DiscountReportView>> {
     let query = call.query()?;
     let name = format!("discounts {:?}", ["from", "to"].map(|name| query.given(name)));
     let (limit, cursor) = (query.limit()?, call.cursor(&query, &name)?);
@@ -211,7 +210,7 @@ async fn report(call: Call) -> ApiResult<Reply> {
         (candidates(tables, first..first_id_at(to_ms)), tables.orders.complete_from() <= first)
     };
     let ((mut found, has_all_orders), tables_index) = call.tables(rows.index(), find).await?;
-    let calculation = spawn_blocking(move || -> ApiResult<Reply> {
+    let calculation = spawn_blocking(move || -> ApiResult<_> {
         let _permit = permit;
         let (mut unvalued, has_read_all) = rank(&rows, &mut found)?;
         let complete = has_read_all && has_all_orders;
@@ -243,7 +242,7 @@ async fn report(call: Call) -> ApiResult<Reply> {
         let next_cursor = next.map(|next| call.api.cursors.seal(&name, next));
         let page = PageView { data, has_more, next_cursor, as_of_index };
         let body = DiscountReportView { from: Time(from_ms), to: Time(to_ms), totals, complete, page };
-        Ok(Reply::json(Success::Ok, &body).read(as_of_index, rows.staleness()))
+        Ok(Json::new(&body).read_at(as_of_index, rows.staleness()))
     });
     calculation.await.map_err(Problem::storage)?
 }

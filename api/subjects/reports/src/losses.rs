@@ -15,10 +15,10 @@ use agora_api_base::{
     response::{
         money::MoneyView,
         page::PageView,
-        problem::{ApiResult, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Problem},
         text::Text,
         time::Time,
+        typed::Json,
     },
 };
 use agora_domain::{
@@ -48,8 +48,7 @@ pub fn endpoints() -> Vec<Endpoint> {
                  went back. The latest change comes first.",
             )
             .reads(&["from", "to", "limit", "cursor"])
-            .describes(period::parameter)
-            .returns::<LossReportView>(),
+            .describes(period::parameter),
     ]
 }
 
@@ -190,7 +189,7 @@ fn sort_key(loss: &PurchaseLoss) -> u128 {
     id.0 - first_id_at(id.time_ms()) + first_id_at(loss.changed_ms)
 }
 
-async fn report(call: Call) -> ApiResult<Reply> {
+async fn report(call: Call) -> ApiResult<Json<LossReportView>> {
     let query = call.query()?;
     let name = format!("losses {:?}", ["from", "to"].map(|name| query.given(name)));
     let (limit, cursor) = (query.limit()?, call.cursor(&query, &name)?);
@@ -202,7 +201,7 @@ async fn report(call: Call) -> ApiResult<Reply> {
     };
     let ((changed, has_all_orders), tables_index) = call.tables(rows.index(), find).await?;
     let permit = CALCULATIONS.take(&call.api).await;
-    let calculation = spawn_blocking(move || -> ApiResult<Reply> {
+    let calculation = spawn_blocking(move || -> ApiResult<_> {
         let _permit = permit;
         let rules = call.api.shop.rules()?;
         let (mut losses, has_read_all) = purchases::losses(&rows, &changed, &(from_ms..to_ms), &rules)?;
@@ -221,7 +220,7 @@ async fn report(call: Call) -> ApiResult<Reply> {
             complete: has_all_orders && has_read_all,
             page: PageView { data: data?, has_more, next_cursor, as_of_index },
         };
-        Ok(Reply::json(Success::Ok, &body).read(as_of_index, rows.staleness()))
+        Ok(Json::new(&body).read_at(as_of_index, rows.staleness()))
     });
     calculation.await.map_err(Problem::storage)?
 }

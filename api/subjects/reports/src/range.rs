@@ -12,8 +12,8 @@ use agora_api_base::{
     },
     shared::settings::settings_in,
 };
-use agora_domain::Currency;
 pub use agora_domain::time::{DAY_MS, HOUR_MS};
+use agora_domain::{Currency, ErrorText};
 use agora_tables::TableFormat;
 use serde_json::Value;
 
@@ -209,8 +209,8 @@ impl ReportRange {
     ) -> ApiResult<Self> {
         let zone = ShopZone::named(settings_in(rows, &call.api.shop)?.time_zone.as_deref());
         if query.given("from").and_then(|text| zone.period(text)).is_some_and(|(first_ms, _)| first_ms < 0) {
-            let message = format!("a report covers at most {YEARS_MAX} years, from 1970 on: choose a later from");
-            return Err(invalid("from", message));
+            let message = ErrorText::new("a report covers at most {max} years, from 1970 on: choose a later from");
+            return Err(invalid("from", message.with("max", YEARS_MAX)));
         }
         let range = period::read(call, query, rows)?;
         if range.is_empty() && query.given("to").is_none() {
@@ -220,13 +220,14 @@ impl ReportRange {
             return Err(invalid("to", "to must be after from"));
         }
         if range.end - range.start > i64::from(YEARS_MAX) * 366 * DAY_MS {
-            return Err(invalid("from", format!("a report covers at most {YEARS_MAX} years: choose a later from")));
+            let message = ErrorText::new("a report covers at most {max} years: choose a later from");
+            return Err(invalid("from", message.with("max", YEARS_MAX)));
         }
         let whole = || vec![range.start, range.end];
         let edges = interval.map_or_else(whole, |interval| interval.edges(&zone, range.start, range.end));
         if edges.len() - 1 > PERIODS_MAX {
-            let message = format!("a report has at most {PERIODS_MAX} periods: use a longer interval");
-            return Err(invalid("interval", message));
+            let message = ErrorText::new("a report has at most {max} periods: use a longer interval");
+            return Err(invalid("interval", message.with("max", PERIODS_MAX)));
         }
         let comparison = query.read_choice("compare", &ReportComparison::ALL, ReportComparison::name)?;
         Ok(Self {

@@ -27,15 +27,16 @@ use agora_api_base::{
     },
     response::{
         download::download,
-        problem::{ApiResult, Code, FieldError, Problem, Success},
+        problem::{ApiResult, Code, FieldError, Problem},
         reply::Reply,
         time::{ShopZone, Time},
+        typed::Json,
     },
     shared::settings::settings_in,
     slots::{SlotPermit, WorkSlots},
     state::ApiState,
 };
-use agora_domain::{Currency, stock::SkuPolicies};
+use agora_domain::{Currency, ErrorText, stock::SkuPolicies};
 use agora_facts::{FactDetail, FactError, FactProgress, FactRow, FactScan, FactSeries, FactSieve, FactStore, FactSums};
 use agora_language::Language;
 use agora_storage::codec;
@@ -127,8 +128,8 @@ fn not_ready() -> Box<Problem> {
 pub fn fact_problem(error: FactError) -> Box<Problem> {
     match error {
         FactError::TooManyRows { limit } => {
-            let message = format!("this report would read more than {limit} rows: choose a shorter range");
-            Problem::invalid(FieldError::parameter("from", TOO_MANY, message))
+            let message = ErrorText::new("this report would read more than {max} rows: choose a shorter range");
+            Problem::invalid(FieldError::parameter("from", TOO_MANY, message.with("max", limit)))
         }
         FactError::Unreadable(_) => not_ready(),
         FactError::Unwritable(_, text) => Problem::storage(text),
@@ -298,8 +299,8 @@ impl FactReading {
         if is_used {
             return Ok(());
         }
-        let own = self.shop_currency;
-        Err(invalid("currency", format!("{currency} is no currency of ISO 4217 or of an order: the shop's is {own}")))
+        let message = ErrorText::new("{currency} is no currency of ISO 4217 or of an order: the shop's is {own}");
+        Err(invalid("currency", message.with("currency", currency).with("own", self.shop_currency)))
     }
 
     /// Returns the drill token of a cell.
@@ -333,15 +334,19 @@ impl FactReading {
         self.rows.has_lost(0..=self.as_of).unwrap_or(true)
     }
 
-    pub fn json(&self, body: &impl Serialize) -> Reply {
-        Reply::json(Success::Ok, body).read(self.as_of, self.rows.staleness())
+    pub fn json<T: Serialize>(&self, body: &T) -> Json<T> {
+        Json::new(body).read_at(self.as_of, self.rows.staleness())
     }
 
-    /// Sends a table as a file, and records that in the audit trail.
+    /// Sends a table as a file instead of the report `T`, and records that in the audit trail.
     ///
     /// # Errors
     /// 503 while the facts are being built, because a file cannot say that it is incomplete.
-    pub async fn file(self, call: &Call, format: TableFormat, table: ReportTable) -> ApiResult<Reply> {
+    pub async fn file<T>(self, call: &Call, format: TableFormat, table: ReportTable) -> ApiResult<Json<T>> {
+        self.send_table(call, format, table).await.map(Json::unchecked)
+    }
+
+    async fn send_table(self, call: &Call, format: TableFormat, table: ReportTable) -> ApiResult<Reply> {
         if !self.progress.is_built {
             return Err(not_ready());
         }
@@ -353,10 +358,8 @@ impl FactReading {
 
 /// Returns the 400 for a report with more groups than `groups_max`.
 pub fn too_many_groups(groups_max: usize) -> Box<Problem> {
-    invalid(
-        "from",
-        format!("this report would have more than {groups_max} cells: choose a shorter range, or filter it"),
-    )
+    let message = ErrorText::new("this report would have more than {max} cells: choose a shorter range, or filter it");
+    invalid("from", message.with("max", groups_max))
 }
 
 /// The fields with which every report begins. Flatten it into the response.

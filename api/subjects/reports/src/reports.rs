@@ -19,10 +19,10 @@ use agora_api_base::{
     },
     response::{
         money::MoneyView,
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
         schema::{about, one_of},
         time::{ShopZone, Time},
+        typed::Json,
     },
     shared::{prior_prices::PriorPrices, settings::settings_in},
     state::ApiState,
@@ -65,12 +65,10 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::ReportsRead)
             .about("Returns orders, revenue and best sellers of a period up to now, compared with one week earlier.")
             .reads(&["span"])
-            .describes(parameter)
-            .returns::<LiveReportView<'_>>(),
+            .describes(parameter),
         Endpoint::get("/api/v2/reports/tasks", Access::Shop, "getTasks", tasks)
             .needs(Permission::SettingsRead)
-            .about("Returns how many orders, cases, refunds, credits, withdrawals and SKUs wait for somebody.")
-            .returns::<TasksView>(),
+            .about("Returns how many orders, cases, refunds, credits, withdrawals and SKUs wait for somebody."),
     ]
 }
 
@@ -296,7 +294,7 @@ impl SearchedTasks {
     }
 }
 
-async fn tasks(call: Call) -> ApiResult<Reply> {
+async fn tasks(call: Call) -> ApiResult<Json<TasksView>> {
     let rows = call.view(Reading::Many).await?;
     let (has_orders, has_stock) = (call.may(Permission::OrdersRead), call.may(Permission::StockRead));
     let read = move |tables: &ShopTables| {
@@ -379,7 +377,7 @@ async fn tasks(call: Call) -> ApiResult<Reply> {
         modules: modules_in_use(&rows, call.api.shop.rules()?.as_ref())?,
         as_of_index,
     };
-    Ok(Reply::json(Success::Ok, &body).read(as_of_index, rows.staleness()))
+    Ok(Json::new(&body).read_at(as_of_index, rows.staleness()))
 }
 
 /// The period of a report.
@@ -501,7 +499,7 @@ struct LiveReportView<'a> {
     as_of_index: u64,
 }
 
-async fn live(call: Call) -> ApiResult<Reply> {
+async fn live(call: Call) -> ApiResult<Json<LiveReportView<'static>>> {
     if call.report_scope().is_some() {
         return Err(Problem::new(Code::Forbidden, "the live figures are those of the whole shop: use /reports/hourly"));
     }
@@ -560,7 +558,7 @@ async fn live(call: Call) -> ApiResult<Reply> {
         today,
         as_of_index,
     };
-    Ok(Reply::json(Success::Ok, &body).read(as_of_index, staleness))
+    Ok(Json::new(&body).read_at(as_of_index, staleness))
 }
 
 #[cfg(test)]

@@ -6,10 +6,7 @@ use agora_api_base::{
     endpoint::{Call, Endpoint},
     integrators::products_with,
     request::{headers::Reading, parameters},
-    response::{
-        problem::{ApiResult, Success},
-        reply::Reply,
-    },
+    response::{problem::ApiResult, typed::Json},
     shared::past_orders::PastOrderFilter,
 };
 use agora_domain::{
@@ -31,8 +28,7 @@ pub fn endpoints() -> Vec<Endpoint> {
                  read them. It also finds past orders.",
             )
             .reads(&["q", "limit"])
-            .describes(parameter)
-            .returns::<SearchResultsView>(),
+            .describes(parameter),
     ]
 }
 
@@ -196,7 +192,7 @@ fn share(groups: [Vec<SearchResultView>; 5], limit: usize) -> Vec<SearchResultVi
     groups.into_iter().zip(taken).flat_map(|(group, taken)| group.into_iter().take(taken)).collect()
 }
 
-async fn search(call: Call) -> ApiResult<Reply> {
+async fn search(call: Call) -> ApiResult<Json<SearchResultsView>> {
     let query = call.query()?;
     let (limit, text) = (query.limit()?, query.search_text()?);
     let rows = call.view(Reading::Many).await?;
@@ -235,5 +231,5 @@ async fn search(call: Call) -> ApiResult<Reply> {
     data.retain(|exact| others.iter().all(|other| other.id != exact.id));
     data.extend(others);
     data.truncate(limit);
-    Ok(Reply::json(Success::Ok, &SearchResultsView { data, as_of_index }).read(as_of_index, rows.staleness()))
+    Ok(Json::new(&SearchResultsView { data, as_of_index }).read_at(as_of_index, rows.staleness()))
 }

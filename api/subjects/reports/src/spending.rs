@@ -4,16 +4,16 @@
 use agora_actors::{read::CurrencySums, spawn_blocking};
 use agora_api_base::{
     access::auth::Access,
-    documents::{self, path_id},
+    documents,
     endpoint::{Call, Endpoint},
     request::headers::Reading,
     response::{
         money::MoneyView,
-        problem::{ApiResult, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Problem},
+        typed::Json,
     },
 };
-use agora_domain::{Money, OrderId, people::Permission, pricing::Promotion};
+use agora_domain::{Money, OrderId, document::DocumentId, people::Permission, pricing::Promotion};
 use agora_views::ShopTables;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -27,8 +27,7 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/reports/promotions/{promotion_id}", Access::Shop, "getPromotionReport", report)
             .needs(Permission::PromotionsRead)
-            .about("Returns the discounts that a promotion has given to orders in other currencies than its own.")
-            .returns::<PromotionReport>(),
+            .about("Returns the discounts that a promotion has given to orders in other currencies than its own."),
     ]
 }
 
@@ -40,8 +39,7 @@ struct PromotionReport {
     complete: bool,
 }
 
-async fn report(call: Call) -> ApiResult<Reply> {
-    let id = path_id::<Promotion>(&call)?;
+async fn report(call: Call, id: DocumentId<Promotion>) -> ApiResult<Json<PromotionReport>> {
     let rows = call.view(Reading::Many).await?;
     let document = documents::find(&rows, id)?;
     let (promotion, currency) = (document.id, document.read::<Promotion>()?.currency);
@@ -54,7 +52,7 @@ async fn report(call: Call) -> ApiResult<Reply> {
     };
     let ((ids, has_all_orders), tables_index) = call.tables(rows.index(), find).await?;
     let permit = CALCULATIONS.take(&call.api).await;
-    let calculation = spawn_blocking(move || -> ApiResult<Reply> {
+    let calculation = spawn_blocking(move || -> ApiResult<_> {
         let _permit = permit;
         let mut sums = CurrencySums::default();
         for id in ids.iter().take(READ_ORDERS_MAX) {
@@ -67,7 +65,7 @@ async fn report(call: Call) -> ApiResult<Reply> {
         let spent: Vec<_> = sums.amounts().into_iter().map(MoneyView::from).collect();
         let complete = has_all_orders && ids.len() <= READ_ORDERS_MAX;
         let body = PromotionReport { spent_in_other_currencies: spent, complete };
-        Ok(Reply::json(Success::Ok, &body).read(tables_index.min(rows.index()), rows.staleness()))
+        Ok(Json::new(&body).read_at(tables_index.min(rows.index()), rows.staleness()))
     });
     calculation.await.map_err(Problem::storage)?
 }

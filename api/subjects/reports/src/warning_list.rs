@@ -14,8 +14,8 @@ use agora_api_base::{
     request::headers::Reading,
     response::{
         page::PageView,
-        problem::{ApiResult, Success},
-        reply::Reply,
+        problem::ApiResult,
+        typed::Json,
         warnings::{self, HIDDEN_CATEGORY, NameCheck, NameWarning},
     },
     shared::settings::settings_in,
@@ -45,8 +45,7 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/warnings", Access::Shop, "listWarnings", list)
             .needs(Permission::SettingsRead)
-            .about("Lists the unknown levels, tax classes, currencies and countries in what the caller may read.")
-            .returns::<PageView<ListedWarning>>(),
+            .about("Lists the unknown levels, tax classes, currencies and countries in what the caller may read."),
     ]
 }
 
@@ -198,7 +197,7 @@ fn in_customers<'a>(tables: &'a ShopTables, rules: &'a ShopRules) -> impl Iterat
     })
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
+async fn list(call: Call) -> ApiResult<Json<PageView<ListedWarning>>> {
     let rows = call.view(Reading::Many).await?;
     let rules = call.api.shop.rules()?;
     let mut data = in_rules(&call, &rules, &rows)?;
@@ -218,5 +217,5 @@ async fn list(call: Call) -> ApiResult<Reply> {
     let has_more = data.len() > LISTED_MAX;
     data.truncate(LISTED_MAX);
     let body = PageView { data, has_more, next_cursor: None, as_of_index };
-    Ok(Reply::json(Success::Ok, &body).read(as_of_index, staleness))
+    Ok(Json::new(&body).read_at(as_of_index, staleness))
 }

@@ -25,5 +25,5 @@ pub fn endpoints() -> Vec<Endpoint> {
 }
 
 fn endpoint<const AT: usize>() -> Endpoint {
-    REPORTS[AT].endpoint().returns::<StepReportSchema<AT>>()
+    REPORTS[AT].endpoint::<StepReportSchema<AT>>()
 }

@@ -11,8 +11,8 @@ use agora_api_base::{
     },
     response::{
         problem::ApiResult,
-        reply::Reply,
         schema::{about, one_of},
+        typed::Json,
     },
 };
 use agora_domain::{
@@ -24,6 +24,7 @@ use agora_domain::{
 };
 use agora_facts::SalesChannel;
 use agora_language::TextArea;
+use schemars::JsonSchema;
 use serde_json::Value;
 
 use super::{
@@ -92,17 +93,20 @@ fn group_name(reading: &FactReading, key: &GroupKey, sees_codes: bool) -> ApiRes
 }
 
 impl StepReport {
-    pub fn endpoint(&'static self) -> Endpoint {
+    /// `S` is the schema of its view, with the figures of this report.
+    pub fn endpoint<S: JsonSchema + 'static>(&'static self) -> Endpoint {
         let parameters: &'static [&'static str] =
             if self.sources.omits_past_orders { &WITH_PAST_ORDERS } else { &RANGE_PARAMETERS };
-        Endpoint::get(self.path, Access::Shop, self.operation, move |call| self.answer(call))
+        let handler =
+            move |call: Call| async move { self.answer(call).await.map(|json| Json::<S>::unchecked(json.into())) };
+        Endpoint::get(self.path, Access::Shop, self.operation, handler)
             .needs(Permission::ReportsRead)
             .about(self.about)
             .reads(parameters)
             .describes(parameter)
     }
 
-    async fn answer(&'static self, call: Call) -> ApiResult<Reply> {
+    async fn answer(&'static self, call: Call) -> ApiResult<Json<Option<StepReportView>>> {
         let rows = call.view(Reading::Many).await?;
         let range = ReportRange::read(&call, &call.query()?, &rows)?;
         let (api, format, sees_codes) = (call.api.clone(), range.format, call.may(Permission::PromotionsRead));

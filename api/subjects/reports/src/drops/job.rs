@@ -6,10 +6,7 @@ use std::{collections::BTreeMap, ops::ControlFlow, sync::Arc, time::Duration};
 
 use agora_actors::{OrderFilter, ReadView};
 use agora_api_base::{
-    documents::{
-        json_text,
-        own_writes::{accepted, write_once},
-    },
+    documents::own_writes::{accepted, write_once},
     kinds::{DropEnd, DropMetric, SalesDrop},
     response::{
         problem::{ApiResult, Problem},
@@ -19,8 +16,8 @@ use agora_api_base::{
     state::ApiState,
 };
 use agora_domain::{
-    AUDIT_LEVEL, Command, Uid,
-    document::{DocumentBody, DocumentOperation, DocumentRequest, ListKey},
+    AUDIT_LEVEL, Uid,
+    document::{DocumentBody, DocumentRequest, ListKey},
     id::PrefixedId,
     shop::OpeningSettings,
     time::Timestamp,
@@ -83,10 +80,10 @@ pub async fn check_drops(api: &ApiState) -> ApiResult<()> {
     let opened_ms = opened_ms.map(|opened_ms| opened_ms.max(resumed_ms));
     let (open, recent, index) = (episodes(&rows, SalesDrop::OPEN)?, episodes(&rows, ListKey::ALL)?, rows.index());
     drop(rows);
-    let end = || DocumentOperation::Perform(json_text(&DropEnd { at: Timestamp::clamped(end_ms) }));
+    let end = |id| DocumentRequest::perform::<SalesDrop>(id, &DropEnd { at: Timestamp::clamped(end_ms) });
     let Some(opened_ms) = opened_ms else {
         for (id, _) in open {
-            write(api, Some(id), end()).await?;
+            write(api, end(id)).await?;
         }
         return Ok(());
     };
@@ -101,7 +98,7 @@ pub async fn check_drops(api: &ApiState) -> ApiResult<()> {
     for (id, episode) in open {
         let of_episode = outcomes.remove(&episode.provider.map(Arc::<str>::from)).unwrap_or_default();
         if has_ended(episode.metric, &of_episode, end_ms - episode.detected_at.ms()) {
-            write(api, Some(id), end()).await?;
+            write(api, end(id)).await?;
         }
     }
     for (provider, outcomes) in outcomes {
@@ -120,7 +117,7 @@ pub async fn check_drops(api: &ApiState) -> ApiResult<()> {
             usual: window.usual.round() as u64,
             ended_at: None,
         };
-        write(api, None, DocumentOperation::Create(json_text(&episode))).await?;
+        write(api, DocumentRequest::create(&episode)).await?;
     }
     Ok(())
 }
@@ -166,8 +163,7 @@ fn count(store: &FactStore, zone: &ShopZone, end_ms: i64, as_of: u64) -> Result<
     Ok(outcomes)
 }
 
-async fn write(api: &ApiState, id: Option<Uid>, operation: DocumentOperation) -> ApiResult<()> {
-    let request = DocumentRequest { kind: SalesDrop::KIND.number, id, if_version: None, operation };
-    accepted(api.shop.submit(write_once(api, Command::Document(request)), Instant::now() + PATIENCE).await?)?;
+async fn write(api: &ApiState, request: DocumentRequest) -> ApiResult<()> {
+    accepted(api.shop.submit(write_once(api, request.into()), Instant::now() + PATIENCE).await?)?;
     Ok(())
 }

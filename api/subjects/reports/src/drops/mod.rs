@@ -11,8 +11,8 @@ use agora_api_base::{
     request::{headers::Reading, parameters::switch},
     response::{
         page::PageView,
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
+        typed::Json,
     },
 };
 use agora_domain::{document::ListKey, people::Permission};
@@ -25,12 +25,10 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::ReportsRead)
             .about("Lists the unusual drops of orders and of payment success, newest first.")
             .reads(&["open", "limit", "cursor"])
-            .describes(|name| (name == "open").then(|| switch("Selects those that have not ended.")))
-            .returns::<PageView<DocumentView<SalesDrop>>>(),
+            .describes(|name| (name == "open").then(|| switch("Selects those that have not ended."))),
         Endpoint::get("/api/v2/reports/drops/{sales_drop_id}", Access::Shop, "getSalesDrop", read)
             .needs(Permission::ReportsRead)
-            .about("Returns an unusual drop.")
-            .returns::<DocumentView<SalesDrop>>(),
+            .about("Returns an unusual drop."),
     ]
 }
 
@@ -39,20 +37,20 @@ fn require_whole_shop(call: &Call) -> ApiResult<()> {
     if call.report_scope().is_some() { Err(Problem::new(Code::Forbidden, detail)) } else { Ok(()) }
 }
 
-async fn list(call: Call) -> ApiResult<Reply> {
+async fn list(call: Call) -> ApiResult<Json<PageView<DocumentView<SalesDrop>>>> {
     require_whole_shop(&call)?;
     let key = if call.query()?.read_switch("open", "open drops")? { SalesDrop::OPEN } else { ListKey::ALL };
-    documents::sorted_page::<SalesDrop, _>(&call, key, true, |_, document| {
+    documents::sorted_page_of::<SalesDrop, _>(&call, key, true, |_, document| {
         DocumentView::<SalesDrop>::new(document, document.index).map(Some)
     })
     .await
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
+async fn read(call: Call) -> ApiResult<Json<DocumentView<SalesDrop>>> {
     require_whole_shop(&call)?;
     let id = path_id::<SalesDrop>(&call)?;
     let rows = call.view(Reading::One).await?;
     let document = documents::find(&rows, id)?;
     let body = DocumentView::<SalesDrop>::new(&document, document.index)?;
-    Ok(Reply::json(Success::Ok, &body).read(rows.index(), rows.staleness()))
+    Ok(Json::new(&body).read(&rows))
 }

@@ -3,24 +3,26 @@
 use agora_actors::ReadView;
 use agora_api_base::{
     access::auth::Access,
-    documents::json_text,
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, SentBody},
     forms::{
         Form, NewBody, RuleWrite,
         replace::{self, ReplacedView},
         without_faults,
     },
     paused::PausedWork,
-    request::{check::Check, headers::Reading},
+    request::{
+        check::Check,
+        headers::{Expected, Reading},
+    },
     response::{
         problem::{ApiResult, Code, Problem},
-        reply::Reply,
         text::Trace,
+        typed::Json,
     },
 };
 use agora_connectors::OutletFault;
 use agora_domain::{
-    Command,
+    ErrorText,
     document::{DocumentBody, DocumentOperation},
     people::{Permission, Role},
     time::Timestamp,
@@ -47,14 +49,10 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get(PATH, Access::Shop, "getReportExport", read)
             .needs(Permission::WebhooksRead)
-            .about("Returns the bucket for the hourly Parquet files, with the state of their uploads.")
-            .returns::<ReportExportView>(),
-        Endpoint::write(Method::PUT, PATH, "replaceReportExport", put)
-            .versioned()
-            .needs(Permission::WebhooksWrite)
-            .about("Sets, pauses or removes the hourly Parquet upload. It also needs `orders:read` and `catalog:read`.")
-            .body::<NewBody<ReportExport>>()
-            .returns::<ReportExportView>(),
+            .about("Returns the bucket for the hourly Parquet files, with the state of their uploads."),
+        Endpoint::write(Method::PUT, PATH, "replaceReportExport", put).needs(Permission::WebhooksWrite).about(
+            "Sets, pauses or removes the hourly Parquet upload. It also needs `orders:read` and `catalog:read`.",
+        ),
     ]
 }
 
@@ -99,7 +97,7 @@ struct ReportExportProgress {
     last_error_at: Option<Timestamp>,
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
+async fn read(call: Call) -> ApiResult<Json<ReportExportView>> {
     let (rows, id) = (call.view(Reading::One).await?, ReportExport::KIND.only_id());
     let stopped = clearance(&call.api, &rows, rows.content(id)?.unwrap_or_default())?.err();
     let run = if stopped.is_none() { ask_leader(&call.api).await } else { None };
@@ -116,11 +114,15 @@ async fn read(call: Call) -> ApiResult<Reply> {
         last_error_code,
         last_error_at,
     };
-    replace::show_stored::<ReportExport>(&rows, id, ReportExportReading { progress })
+    replace::stored(&rows, id, Some(ReportExportReading { progress }))
 }
 
-async fn put(mut call: Call) -> ApiResult<Reply> {
-    let mut write = replace::receive(&mut call, ReportExport::KIND.only_id()).await?;
+async fn put(
+    call: Call,
+    expected: Expected,
+    sent: SentBody<NewBody<ReportExport>>,
+) -> ApiResult<Json<ReportExportView>> {
+    let mut write = replace::begin(&call, ReportExport::KIND.only_id(), expected, &sent).await?;
     if !call.may(Permission::OrdersRead) || !call.may(Permission::CatalogRead) {
         let detail = "the files have all orders and products, so this needs orders:read and catalog:read";
         return Err(Problem::new(Code::Forbidden, detail));
@@ -134,15 +136,16 @@ async fn put(mut call: Call) -> ApiResult<Reply> {
         if secret.trim().is_empty() {
             check.wrong("/secret", "INVALID", "must not be blank");
         } else if secret.len() > SECRET_BYTES_MAX {
-            check.wrong("/secret", "INVALID", format_args!("must have at most {SECRET_BYTES_MAX} characters"));
+            check.wrong(
+                "/secret",
+                "INVALID",
+                ErrorText::new("must have at most {max} characters").with("max", SECRET_BYTES_MAX),
+            );
         }
         *secret = check.done(Some(call.api.part::<UploadBoard>().seal(secret)))?;
     }
-    let command = |write: &RuleWrite| {
-        let content = json_text(&replacement(&call, write)?);
-        write.request::<ReportExport>(DocumentOperation::Put(content)).map(Command::Document)
-    };
-    replace::show_written::<ReportExport>(&write.submit(&call, command).await?, ())
+    let command = |write: &RuleWrite| write.replace_with(&replacement(&call, write)?);
+    replace::written(&write.submit(&call, command).await?, None)
 }
 
 /// Returns the document as it is stored.

@@ -13,8 +13,8 @@ use agora_api_base::{
     request::{as_of, headers::Reading},
     response::{
         problem::{ApiResult, Code, FieldError, Problem},
-        reply::Reply,
         text::Text,
+        typed::Json,
     },
     state::ApiState,
 };
@@ -52,7 +52,6 @@ pub fn endpoint() -> Endpoint {
         .reads(&["category_id", "product_id", "sku_id", "as_of", "format", "bom"])
         .describes(demand::parameter)
         .may_fail_with(&[Code::NotFound])
-        .returns::<ForecastReport>()
 }
 
 /// `from` and `to` are those of the seven days that are forecast.
@@ -287,7 +286,7 @@ fn units_of(
     Ok(sums)
 }
 
-async fn report(call: Call) -> ApiResult<Reply> {
+async fn report(call: Call) -> ApiResult<Json<ForecastReport>> {
     let rows = call.view(Reading::Many).await?;
     let query = call.query()?;
     let (goods, ReportRange { as_of, format, .. }) =

@@ -11,9 +11,9 @@ use agora_api_base::{
     request::{headers::Reading, parameters::with_default},
     response::{
         problem::ApiResult,
-        reply::Reply,
         schema::{about, whole},
         text::Text,
+        typed::Json,
     },
 };
 use agora_domain::{
@@ -49,7 +49,6 @@ pub fn endpoint() -> Endpoint {
         .about("Lists what each location should get from others or reorder, the most urgent first.")
         .reads(&["lead_time_days", "location_id", "category_id", "product_id", "sku_id", "limit", "format", "bom"])
         .describes(parameter)
-        .returns::<RestockReport>()
 }
 
 fn parameter(name: &str) -> Option<Value> {
@@ -344,7 +343,7 @@ fn plan(reading: &FactReading, rules: &ShopRules, sold: &SoldUnits, default_lead
     Ok(RestockPlan { is_complete: !past.is_exhausted(), ..plan })
 }
 
-async fn report(call: Call) -> ApiResult<Reply> {
+async fn report(call: Call) -> ApiResult<Json<RestockReport>> {
     require_stock_in_scope(&call)?;
     let query = call.query()?;
     let (goods, location) = (WantedGoods::read(&query)?, query.location()?);

@@ -14,12 +14,12 @@ use agora_api_base::{
     response::{
         money::MoneyView,
         problem::ApiResult,
-        reply::Reply,
         schema::{about, one_of},
+        typed::Json,
     },
 };
 use agora_domain::{
-    Money, Sku, SkuId, Uid,
+    ErrorText, Money, Sku, SkuId, Uid,
     catalogue::{Category, Product},
     document::DocumentId,
     people::Permission,
@@ -85,7 +85,6 @@ pub fn endpoint() -> Endpoint {
             "bom",
         ])
         .describes(parameter)
-        .returns::<StockReport>()
 }
 
 fn parameter(name: &str) -> Option<Value> {
@@ -347,10 +346,8 @@ impl StockQuestion {
             }
             after = page.items.last().map(|sku| sku.id);
         }
-        Err(invalid(
-            "from",
-            format!("this report would read more than {MOVEMENT_READS_MAX} rows: choose a shorter range"),
-        ))
+        let message = ErrorText::new("this report would read more than {max} rows: choose a shorter range");
+        Err(invalid("from", message.with("max", MOVEMENT_READS_MAX)))
     }
 
     /// Returns the id, the name and the SKU code of a group.
@@ -456,7 +453,7 @@ impl StockQuestion {
     }
 }
 
-async fn report(call: Call) -> ApiResult<Reply> {
+async fn report(call: Call) -> ApiResult<Json<StockReport>> {
     require_stock_in_scope(&call)?;
     let rows = call.view(Reading::Many).await?;
     let query = call.query()?;

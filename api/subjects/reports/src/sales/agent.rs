@@ -6,8 +6,8 @@ use agora_api_base::{
     request::{headers::Reading, parameters::choices},
     response::{
         problem::{ApiResult, Code, Details, Problem},
-        reply::Reply,
         schema::{about, one_of},
+        typed::Json,
     },
 };
 use agora_domain::{
@@ -27,14 +27,12 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Returns the sales of the orders in which the customer is the agent of level 1.")
             .reads(&["from", "to", "interval", "compare", "currency", "dim", "limit", "product", "sku"])
             .describes(parameter)
-            .may_fail_with(&[Code::NotFound])
-            .returns::<SalesReportView>(),
+            .may_fail_with(&[Code::NotFound]),
         Endpoint::get("/api/v2/me/agent/sales/drill", Access::Customer, "drillOwnAgentSales", divide)
             .about("Divides a cell of an agent's own sales into products, SKUs or orders.")
             .reads(&["cell", "level", "limit", "cursor"])
             .describes(|name| if name == "limit" { None } else { parameter(name) })
-            .may_fail_with(&[Code::NotFound])
-            .returns::<drill::DrillView>(),
+            .may_fail_with(&[Code::NotFound]),
     ]
 }
 
@@ -60,10 +58,10 @@ async fn restricted(mut call: Call) -> ApiResult<Call> {
     Ok(call)
 }
 
-async fn report(call: Call) -> ApiResult<Reply> {
+async fn report(call: Call) -> ApiResult<Json<SalesReportView>> {
     super::sales(restricted(call).await?, SalesPreset::Sales).await
 }
 
-async fn divide(call: Call) -> ApiResult<Reply> {
+async fn divide(call: Call) -> ApiResult<Json<drill::DrillView>> {
     drill::drill(restricted(call).await?).await
 }

@@ -4,7 +4,7 @@ use agora_api_base::{
     access::auth::Caller,
     endpoint::Call,
     request::{cursor::Cursor, headers::Reading},
-    response::{problem::ApiResult, reply::Reply},
+    response::{problem::ApiResult, typed::Json},
 };
 use agora_domain::Uid;
 use schemars::JsonSchema;
@@ -106,7 +106,7 @@ fn page(
     Ok((view, next))
 }
 
-pub async fn drill(call: Call) -> ApiResult<Reply> {
+pub async fn drill(call: Call) -> ApiResult<Json<DrillView>> {
     let query = call.query()?;
     let token = query.given("cell").unwrap_or_default();
     let cell =

@@ -23,8 +23,8 @@ use agora_api_base::{
     },
     response::{
         problem::ApiResult,
-        reply::Reply,
         schema::{about, one_of, whole},
+        typed::Json,
     },
 };
 use agora_domain::people::Permission;
@@ -76,11 +76,10 @@ enum SalesPreset {
 
 pub fn endpoints() -> Vec<Endpoint> {
     let report = |path, operation, preset| {
-        Endpoint::get(path, Access::Shop, operation, move |call| sales(call, preset))
+        Endpoint::get(path, Access::Shop, operation, move |call: Call| sales(call, preset))
             .needs(Permission::ReportsRead)
             .reads(&PARAMETERS)
             .describes(parameter)
-            .returns::<SalesReportView>()
     };
     vec![
         report("/api/v2/reports/sales", "getSalesReport", SalesPreset::Sales).about(
@@ -95,8 +94,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::ReportsRead)
             .about("Divides a cell of a report into categories, products, SKUs or orders, which add up to it.")
             .reads(&["cell", "level", "metrics", "nonzero", "limit", "cursor", "format", "bom"])
-            .describes(|name| if name == "limit" { None } else { parameter(name) })
-            .returns::<drill::DrillView>(),
+            .describes(|name| if name == "limit" { None } else { parameter(name) }),
     ]
 }
 
@@ -120,7 +118,7 @@ fn parameter(name: &str) -> Option<Value> {
     })
 }
 
-async fn sales(call: Call, preset: SalesPreset) -> ApiResult<Reply> {
+async fn sales(call: Call, preset: SalesPreset) -> ApiResult<Json<SalesReportView>> {
     let query = call.query()?;
     let is_tax = preset == SalesPreset::Tax;
     let mut dimensions = query.read_choices("dim", agent_limits::dimensions_of(&call), keys::name)?;
@@ -153,7 +151,7 @@ async fn sales(call: Call, preset: SalesPreset) -> ApiResult<Reply> {
     let request =
         SalesRequest { range, selection, dimensions, metrics, sorting, nonzero: None, namer: KeyNamer::of(&call) };
     let Some(format) = format else {
-        let report = move |reading: &FactReading| -> ApiResult<Reply> {
+        let report = move |reading: &FactReading| -> ApiResult<_> {
             let mut report = request.sum_first(reading, Some(limit))?.report(limit)?;
             if is_whole_tax_report {
                 report.invoices = invoices::compare(reading, &request.range)?;

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use agora_api_base::response::{problem::ApiResult, text::Text, time::Time};
 use agora_domain::Currency;
+use agora_domain::ErrorText;
 use agora_facts::FactSums;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -273,8 +274,8 @@ impl SummedSales<'_> {
         let weight = 1 + self.reading.seal(&cell).len() / TOKEN_BYTES_PER_CELL;
         if (listed.len() + self.total_groups().len()) * (request.range.edges.len() - 1) * weight > CELLS_MAX {
             let message =
-                format!("a report has at most {CELLS_MAX} cells: use a longer interval, a lower limit or a file");
-            return Err(invalid("interval", message));
+                ErrorText::new("a report has at most {max} cells: use a longer interval, a lower limit or a file");
+            return Err(invalid("interval", message.with("max", CELLS_MAX)));
         }
         let kept: BTreeSet<SalesGroup> = listed.iter().cloned().collect();
         self.ranked = listed;

@@ -16,8 +16,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::PaymentsRead)
             .about("Returns sales and tax by place, reason and rate, with components and the VAT ids of businesses.")
             .reads(&["from", "to", "as_of", "format", "bom"])
-            .describes(range::parameter)
-            .returns::<returns::TaxReturnReport>(),
+            .describes(range::parameter),
         Endpoint::get("/api/v2/reports/untaxed-sales", Access::Shop, "getUntaxedSales", untaxed::report)
             .needs(Permission::PaymentsRead)
             .about("Lists the paid orders that lack tax, or whose tax is owed to another country, with sums by month.")
@@ -25,11 +24,9 @@ pub fn endpoints() -> Vec<Endpoint> {
             .describes(|name| match name {
                 "from" => Some(like("2026-11-01", "The first day, or the first instant. Default: the first sale.")),
                 _ => range::parameter(name),
-            })
-            .returns::<untaxed::UntaxedSalesReport>(),
+            }),
         Endpoint::get("/api/v2/reports/tax-tasks", Access::Shop, "getTaxTasks", tasks::report)
             .needs(Permission::PaymentsRead)
-            .about("Returns the number of untaxed sales, and the sales that count towards the EU's threshold.")
-            .returns::<tasks::TaxTasks>(),
+            .about("Returns the number of untaxed sales, and the sales that count towards the EU's threshold."),
     ]
 }

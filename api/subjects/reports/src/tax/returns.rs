@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use agora_api_base::{
     endpoint::Call,
     request::headers::Reading,
-    response::{money::MoneyView, problem::ApiResult, reply::Reply},
+    response::{money::MoneyView, problem::ApiResult, typed::Json},
     shared::billing::sees_buyers,
     vault::KeyVault,
 };
@@ -98,7 +98,7 @@ struct TaxReturnSums {
 /// Equal rates can have different components, so their names and rates are a part of the key.
 type TaxReturnGroups = BTreeMap<(Currency, TaxReturnKey, Vec<(String, u32)>), TaxReturnSums>;
 
-pub async fn report(call: Call) -> ApiResult<Reply> {
+pub async fn report(call: Call) -> ApiResult<Json<TaxReturnReport>> {
     let rows = call.view(Reading::Many).await?;
     let range = ReportRange::read_by(&call, &call.query()?, &rows, None)?;
     let (from_ms, to_ms) = range.bounds();

@@ -9,8 +9,8 @@ use agora_api_base::{
     parts::Part,
     request::headers::{self, Reading},
     response::{
-        problem::{ApiResult, Code, Success},
-        reply::Reply,
+        problem::{ApiResult, Code},
+        typed::Json,
     },
     state::ApiState,
 };
@@ -65,7 +65,7 @@ impl Part for BusyFigures<TaxTasks> {
     }
 }
 
-pub async fn report(call: Call) -> ApiResult<Reply> {
+pub async fn report(call: Call) -> ApiResult<Json<TaxTasks>> {
     let rows = call.view(Reading::Many).await?;
     let min_index = headers::freshness(&call.headers, Reading::Many)?.min_index.unwrap_or(0);
     let api = call.api.clone();
@@ -77,7 +77,7 @@ pub async fn report(call: Call) -> ApiResult<Reply> {
         // The first page of the console must open while the facts are being built.
         Err(problem) if matches!(problem.code, Code::StaleRead | Code::Syncing) => {
             let unknown = TaxTasks { building: true, untaxed_sales: 0, threshold: None };
-            Ok(Reply::json(Success::Ok, &unknown).read(index, staleness))
+            Ok(Json::new(&unknown).read_at(index, staleness))
         }
         Err(problem) => Err(problem),
     }

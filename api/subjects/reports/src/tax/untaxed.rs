@@ -7,7 +7,7 @@ use agora_actors::ShopRules;
 use agora_api_base::{
     endpoint::Call,
     request::headers::Reading,
-    response::{money::MoneyView, problem::ApiResult, reply::Reply, warnings::lacks_tax_rate},
+    response::{money::MoneyView, problem::ApiResult, typed::Json, warnings::lacks_tax_rate},
 };
 use agora_domain::{
     Currency, Money, Order, OrderId,
@@ -180,7 +180,7 @@ fn suspects(reading: &FactReading, rules: &ShopRules, from_ms: i64, to_ms: i64) 
     Ok(orders)
 }
 
-pub async fn report(call: Call) -> ApiResult<Reply> {
+pub async fn report(call: Call) -> ApiResult<Json<UntaxedSalesReport>> {
     let rows = call.view(Reading::Many).await?;
     let range = ReportRange::read_by(&call, &call.query()?, &rows, None)?;
     let (first_ms, to_ms) = range.bounds();

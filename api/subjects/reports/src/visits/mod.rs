@@ -8,10 +8,7 @@ use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
     forms::{Form, replace},
-    response::{
-        problem::{ApiResult, Success},
-        reply::Reply,
-    },
+    response::{problem::ApiResult, typed::Json},
 };
 use agora_domain::{document::DocumentBody, people::Permission};
 use http::{Method, header::USER_AGENT};
@@ -45,8 +42,7 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::act(Method::POST, "/api/v2/visits", "countVisit", visit)
             .requires(Access::Public)
-            .about("Counts a page view and its visitor. Sets no cookie, and stores no address.")
-            .returns::<CountedVisit>(),
+            .about("Counts a page view and its visitor. Sets no cookie, and stores no address."),
         replace::read::<VisitSettings>(SETTINGS, "getVisitSettings")
             .needs(Permission::SettingsRead)
             .about("Returns whether visits are counted."),
@@ -67,7 +63,7 @@ fn is_program(agent: &str) -> bool {
     agent.is_empty() || PROGRAMS.iter().any(|part| agent.contains(part))
 }
 
-async fn visit(call: Call) -> ApiResult<Reply> {
+async fn visit(call: Call) -> ApiResult<Json<CountedVisit>> {
     let api = &call.api;
     let agent = call.headers.get(USER_AGENT).map(|agent| String::from_utf8_lossy(agent.as_bytes())).unwrap_or_default();
     let settings: VisitSettings = api.shop.read_local()?.content(VisitSettings::KIND.only_id())?.unwrap_or_default();
@@ -78,5 +74,5 @@ async fn visit(call: Call) -> ApiResult<Reply> {
         let address = network.map(|network| network.to_string()).unwrap_or_default();
         tally::count_visit(api, &api.tokens.mark(&format!("visitor:{address} {agent}"), 0));
     }
-    Ok(Reply::json(Success::Ok, &CountedVisit { counted }))
+    Ok(Json::new(&CountedVisit { counted }))
 }

@@ -13,14 +13,14 @@ use std::{
 use agora_actors::ReadView;
 use agora_api_base::{
     config::ApiConfig,
-    documents::{json_text, own_writes::write_once},
+    documents::own_writes::write_once,
     parts::Part,
     response::{problem::ApiResult, time::ShopZone},
     state::ApiState,
 };
 use agora_domain::{
-    Command, Uid,
-    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    Uid,
+    document::DocumentRequest,
     shop::VisitCount,
     time::{DAY_MS, Timestamp},
 };
@@ -103,11 +103,10 @@ async fn write_until_stopped(api: ApiState) {
                 page_views: u32::try_from(quarter.sums.page_views).unwrap_or(u32::MAX),
                 sketch: quarter.sums.visitors.to_text(),
             };
-            let (kind, operation) = (VisitCount::KIND.number, DocumentOperation::Put(json_text(&content)));
-            let put = DocumentRequest { kind, id: Some(quarter.id), if_version: Some(0), operation };
+            let put = DocumentRequest::put(quarter.id, &content).if_version(0);
             let deadline = Instant::now() + WRITER_PAUSE;
             // The next round tries again.
-            if api.shop.submit(write_once(&api, Command::Document(put)), deadline).await.is_err() {
+            if api.shop.submit(write_once(&api, put.into()), deadline).await.is_err() {
                 break;
             }
         }
