@@ -3,6 +3,7 @@
 //! Deliveries do not change this document. Their position is a [`agora_domain::feed_cursor::FeedCursor`].
 
 use agora_domain::{
+    ErrorText,
     bucket::{BucketTarget, check_word},
     check::{Check, FieldFault},
     command::NAME_CHARS_MAX,
@@ -127,7 +128,7 @@ fn status_schema(generator: &mut SchemaGenerator) -> Schema {
 
 fn check_broker(check: &mut Check, at: &str, servers: &[String], username: Option<&str>, needs_username: bool) {
     if !(1..=SERVERS_MAX).contains(&servers.len()) {
-        let message = format!("must have 1 to {} items", SERVERS_MAX);
+        let message = ErrorText::new("must have 1 to {max} items").with("max", SERVERS_MAX);
         check.wrong(format_args!("{at}/servers"), "WRONG_LENGTH", message);
     }
     for (row, server) in servers.iter().enumerate() {

@@ -7,20 +7,16 @@ use std::time::Duration;
 use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
     access::{auth::Access, revocation},
-    documents::{self, DocumentView, path_id},
-    endpoint::{Call, Endpoint},
+    documents::{self, DocumentView},
+    endpoint::{Call, Endpoint, JsonBody, NoBody},
     kinds::{ParkedDelivery, ParkedStatus, WaitingEvent, Webhook, WebhookFault},
-    request::{
-        body::{Nothing, parse, parse_or_empty},
-        cursor::Cursor,
-        headers::Reading,
-    },
+    request::{cursor::Cursor, headers::Reading},
     response::{
         page::PageView,
-        problem::{ApiResult, Code, FieldError, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, FieldError, Problem},
         schema::{about, merge, one_of},
         text::Trace,
+        typed::Json,
     },
 };
 use agora_api_feed::{
@@ -28,8 +24,8 @@ use agora_api_feed::{
     events::{TypeFilter, event_type, without_alias},
 };
 use agora_domain::{
-    Document, EventId,
-    document::{DocumentId, DocumentOperation},
+    Document, ErrorText, EventId,
+    document::{DocumentId, DocumentRequest},
     id::PrefixedId,
     people::Permission,
 };
@@ -57,42 +53,37 @@ const RECENT_EVENTS_MAX: usize = 20_000;
 pub fn endpoints() -> Vec<Endpoint> {
     let calls = [
         Endpoint::act(Method::POST, "/api/v2/webhooks/{webhook_id}/ping", "pingWebhook", ping)
-            .about("Sends `webhook.ping`, and returns the attempt.")
-            .optional_body::<Nothing>(),
-        Endpoint::act(Method::POST, "/api/v2/webhooks/{webhook_id}/test", "testWebhook", send_test)
-            .about("Sends a copy of a recent event of a type, or else an invented one, as a test. Returns the attempt.")
-            .body::<WebhookTest>(),
+            .about("Sends `webhook.ping`, and returns the attempt."),
+        Endpoint::act(Method::POST, "/api/v2/webhooks/{webhook_id}/test", "testWebhook", send_test).about(
+            "Sends a copy of a recent event of a type, or else an invented one, as a test. Returns the attempt.",
+        ),
         Endpoint::act(
             Method::POST,
             "/api/v2/webhook-deliveries/{parked_delivery_id}/redeliver",
             "redeliverParkedDelivery",
             redeliver,
         )
-        .about("Sends the first event of a parked or dead delivery now, and returns the attempt.")
-        .optional_body::<Nothing>(),
+        .about("Sends the first event of a parked or dead delivery now, and returns the attempt."),
     ];
     let reads = [
         Endpoint::get("/api/v2/webhooks/{webhook_id}/deliveries", Access::Shop, "listWebhookAttempts", attempts)
             .about("Lists the last 1,000 attempts with request and response, newest first. A new leader has none.")
             .reads(&["result", "limit", "cursor"])
             .describes(parameter)
-            .may_fail_with(&[Code::CursorExpired])
-            .returns::<WebhookAttemptPage>(),
+            .may_fail_with(&[Code::CursorExpired]),
         Endpoint::get("/api/v2/webhooks/{webhook_id}/parked-deliveries", Access::Shop, "listParkedDeliveries", parked)
             .about("Lists the parked and dead deliveries of a webhook, newest first.")
             .reads(&["status", "limit", "cursor"])
             .describes(parameter)
-            .may_fail_with(&[Code::CursorExpired])
-            .returns::<PageView<ParkedDeliveryView>>(),
+            .may_fail_with(&[Code::CursorExpired]),
         Endpoint::get("/api/v2/webhook-deliveries/{parked_delivery_id}", Access::Shop, "getParkedDelivery", read)
-            .about("Returns a parked or dead delivery.")
-            .returns::<ParkedDeliveryView>(),
+            .about("Returns a parked or dead delivery."),
     ];
     calls.map(calling).into_iter().chain(reads.map(|read| read.needs(Permission::WebhooksRead))).collect()
 }
 
 fn calling(endpoint: Endpoint) -> Endpoint {
-    endpoint.requires(Access::Shop).needs(Permission::WebhooksWrite).returns::<WebhookAttempt>()
+    endpoint.requires(Access::Shop).needs(Permission::WebhooksWrite)
 }
 
 fn parameter(name: &str) -> Option<Value> {
@@ -133,8 +124,8 @@ struct WebhookTest {
     event_type: String,
 }
 
-async fn attempts(call: Call) -> ApiResult<Reply> {
-    let (id, query) = (path_id::<Webhook>(&call)?, call.query()?);
+async fn attempts(call: Call, id: DocumentId<Webhook>) -> ApiResult<Json<WebhookAttemptPage>> {
+    let query = call.query()?;
     let result = query.read_choice("result", &WebhookAttemptResult::ALL, WebhookAttemptResult::as_str)?;
     let (limit, name) = (query.limit()?, format!("{} {id} {result:?}", call.route()));
     let before = call.cursor(&query, &name)?.and_then(|cursor| u64::try_from(cursor.after).ok()).unwrap_or(u64::MAX);
@@ -147,7 +138,7 @@ async fn attempts(call: Call) -> ApiResult<Reply> {
     let next_cursor = next.map(|next| call.api.cursors.seal(&name, next));
     let page = PageView { data, has_more, next_cursor, as_of_index: view.index() };
     let body = WebhookAttemptPage { page, progress: reply.progress };
-    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+    Ok(Json::new(&body).read(&view))
 }
 
 fn show(subscription: &WebhookSubscription, view: &ReadView, document: &Document) -> ApiResult<ParkedDeliveryView> {
@@ -162,24 +153,22 @@ fn first_event(delivery: &ParkedDelivery) -> ApiResult<WaitingEvent> {
     delivery.events.first().copied().ok_or_else(|| Problem::storage("a parked delivery has no event"))
 }
 
-async fn parked(call: Call) -> ApiResult<Reply> {
-    let id = path_id::<Webhook>(&call)?;
+async fn parked(call: Call, id: DocumentId<Webhook>) -> ApiResult<Json<PageView<ParkedDeliveryView>>> {
     let wanted = call.query()?.read_choice("status", &ParkedStatus::ALL, ParkedStatus::as_str)?;
     let statuses = ParkedStatus::ALL.into_iter().filter(|status| wanted.is_none_or(|wanted| wanted == *status));
     let lists: Vec<_> = statuses.map(|status| status.list(id.uid())).collect();
     let (_, webhook) = find(&call, &call.view(Reading::One).await?, id)?;
     let subscription = WebhookSubscription::new(&call.api, id.uid(), &webhook)?;
     let item = |view: &ReadView, document: &Document| show(&subscription, view, document).map(Some);
-    documents::merged_page::<ParkedDelivery, _>(&call, &lists, true, item).await
+    documents::merged_page_of::<ParkedDelivery, _>(&call, &lists, true, item).await
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
-    let id = path_id::<ParkedDelivery>(&call)?;
+async fn read(call: Call, id: DocumentId<ParkedDelivery>) -> ApiResult<Json<ParkedDeliveryView>> {
     let view = call.view(Reading::One).await?;
     let document = documents::find(&view, id)?;
     let (stored, webhook) = find(&call, &view, document.read::<ParkedDelivery>()?.webhook_id)?;
     let body = show(&WebhookSubscription::new(&call.api, stored.id, &webhook)?, &view, &document)?;
-    Ok(Reply::json(Success::Ok, &body).version(document.version).read(view.index(), view.staleness()))
+    Ok(Json::new(&body).version(document.version).read(&view))
 }
 
 /// Returns rows that confirm the client's credential. The usual check follows the handler, which is too
@@ -204,27 +193,30 @@ async fn recorded(
     id: DocumentId<Webhook>,
     attempt: WebhookAttempt,
     delivered: Option<(DocumentId<ParkedDelivery>, EventId)>,
-) -> Reply {
+) -> Json<WebhookAttempt> {
     let query = BoardQuery::Record { attempt: Box::new(attempt.clone()), delivered };
     let numbered = ask_leader(&call.api, id, query).await.ok().and_then(|mut reply| reply.attempts.pop());
-    Reply::json(Success::Ok, &numbered.unwrap_or(attempt))
+    Json::new(&numbered.unwrap_or(attempt))
 }
 
-async fn ping(mut call: Call) -> ApiResult<Reply> {
-    let id = path_id::<Webhook>(&call)?;
-    parse_or_empty::<Nothing>(&call.body().await?)?;
+async fn ping(call: Call, id: DocumentId<Webhook>, _: NoBody) -> ApiResult<Json<WebhookAttempt>> {
     let sender = sender_of(&call, &confirmed_view(&call).await?, id)?;
     let message = sender.subscription.own_message("", PING);
     Ok(send_as_test(&call, id, &sender, message).await)
 }
 
-async fn send_test(mut call: Call) -> ApiResult<Reply> {
-    let id = path_id::<Webhook>(&call)?;
-    let given = parse::<WebhookTest>(&call.body().await?)?.event_type;
-    let invalid = |message: String| Problem::invalid(FieldError::body("/type", "INVALID", message));
-    let wanted = without_alias(&given);
-    if !TypeFilter::parse([wanted]).map_err(invalid)?.matches(wanted) {
-        return Err(invalid("must be the full name of one type, such as order.order.paid".to_owned()));
+fn invalid_type(message: impl Into<ErrorText>) -> Box<Problem> {
+    Problem::invalid(FieldError::body("/type", "INVALID", message))
+}
+
+async fn send_test(
+    call: Call,
+    id: DocumentId<Webhook>,
+    JsonBody(given): JsonBody<WebhookTest>,
+) -> ApiResult<Json<WebhookAttempt>> {
+    let wanted = without_alias(&given.event_type);
+    if !TypeFilter::parse([wanted]).map_err(invalid_type)?.matches(wanted) {
+        return Err(invalid_type("must be the full name of one type, such as order.order.paid"));
     }
     let view = confirmed_view(&call).await?;
     let sender = sender_of(&call, &view, id)?;
@@ -260,16 +252,19 @@ async fn recent_event(view: &ReadView, sender: &WebhookSender, wanted: &str) -> 
     Ok(found)
 }
 
-async fn send_as_test(call: &Call, id: DocumentId<Webhook>, sender: &WebhookSender, mut message: Value) -> Reply {
+async fn send_as_test(
+    call: &Call,
+    id: DocumentId<Webhook>,
+    sender: &WebhookSender,
+    mut message: Value,
+) -> Json<WebhookAttempt> {
     message["id"] = format!("test_{}", Trace(call.api.new_trace())).into();
     message["test"] = true.into();
     let (attempt, _) = sender.send(message).await;
     recorded(call, id, attempt, None).await
 }
 
-async fn redeliver(mut call: Call) -> ApiResult<Reply> {
-    let id = path_id::<ParkedDelivery>(&call)?;
-    parse_or_empty::<Nothing>(&call.body().await?)?;
+async fn redeliver(mut call: Call, id: DocumentId<ParkedDelivery>, _: NoBody) -> ApiResult<Json<WebhookAttempt>> {
     let view = confirmed_view(&call).await?;
     let delivery: ParkedDelivery = documents::find(&view, id)?.read()?;
     let (sender, event) = (sender_of(&call, &view, delivery.webhook_id)?, first_event(&delivery)?);
@@ -283,7 +278,7 @@ async fn redeliver(mut call: Call) -> ApiResult<Reply> {
     }
     if delivery.status == ParkedStatus::Dead {
         call.deadline = Instant::now() + Duration::from_millis(call.api.config.request_timeout_ms);
-        documents::write_unkeyed::<ParkedDelivery>(&call, Some(id.uid()), None, DocumentOperation::Remove).await?;
+        call.write_once(DocumentRequest::remove::<ParkedDelivery>(id.uid())).await?;
     } else {
         // Only the leader's job changes a delivery that is parked. The attempt is shown even if it is late.
         wait_stored(&call.api, |view| {

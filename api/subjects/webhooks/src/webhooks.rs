@@ -5,28 +5,27 @@ use std::fmt;
 use agora_actors::{Consistency, ReadView, Written};
 use agora_api_base::{
     access::auth::Access,
-    documents::{self, DeletedView, DocumentView, json_text, path_id, show_written},
-    endpoint::{Call, Endpoint, written_document},
+    documents::{self, DeletedView, DocumentView, shown, write_expected},
+    endpoint::{Call, Endpoint, NoBody, SentBody, written_document},
     kinds::{INDEX_MAX, TYPES_MAX, Webhook, WebhookAction, WebhookChange, WebhookReplay, WebhookStatus},
     request::{
-        body::{Nothing, parse, parse_or_empty},
         check::Check,
         headers::{self, Expected, Reading},
         inputs::{Label, Omittable, Ranged, Unchecked},
     },
     response::{
         page::PageView,
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
         text::Trace,
+        typed::{Created, Json, TypedReply},
     },
 };
 use agora_api_feed::events::TypeFilter;
 use agora_connectors::WebhookSecret;
 use agora_domain::{
-    Command, Document,
+    Document, ErrorText,
     command::NAME_CHARS_MAX,
-    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
+    document::{DocumentBody, DocumentId, DocumentRequest, ListKey},
     id::PrefixedId,
     people::{Permission, Role},
     time::Timestamp,
@@ -49,49 +48,32 @@ const ROTATION_MS: i64 = 24 * 60 * 60 * 1_000;
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        Endpoint::write(Method::POST, PATH, "createWebhook", create)
-            .needs(Permission::WebhooksWrite)
-            .about(
-                "Creates a webhook for the events from now on. The response contains its secret, which is never shown \
+        Endpoint::write(Method::POST, PATH, "createWebhook", create).needs(Permission::WebhooksWrite).about(
+            "Creates a webhook for the events from now on. The response contains its secret, which is never shown \
                  again. The secret depends on the Idempotency-Key, so use a new random one.",
-            )
-            .body::<NewWebhook>()
-            .creates::<WebhookWithSecret>(),
+        ),
         Endpoint::get(PATH, Access::Shop, "listWebhooks", list_all)
             .needs(Permission::WebhooksRead)
             .about("Lists the webhooks whose permissions the client has, oldest first.")
-            .reads(&["limit", "cursor"])
-            .returns::<PageView<DocumentView<Webhook>>>(),
+            .reads(&["limit", "cursor"]),
         Endpoint::get(ONE, Access::Shop, "getWebhook", read)
             .needs(Permission::WebhooksRead)
-            .about("Returns a webhook, without its secret.")
-            .returns::<DocumentView<Webhook>>(),
+            .about("Returns a webhook, without its secret."),
         Endpoint::write(Method::PATCH, ONE, "changeWebhook", change)
             .needs(Permission::WebhooksWrite)
-            .about("Changes or pauses a webhook. The events that wait go to its new address.")
-            .versioned()
-            .body::<WebhookPatch>()
-            .returns::<DocumentView<Webhook>>(),
+            .about("Changes or pauses a webhook. The events that wait go to its new address."),
         Endpoint::write(Method::DELETE, ONE, "deleteWebhook", delete)
             .needs(Permission::WebhooksWrite)
-            .about("Deletes a webhook, if `If-Match` names its version. The events that wait are not sent.")
-            .versioned()
-            .returns::<DeletedView>(),
+            .about("Deletes a webhook, if `If-Match` names its version. The events that wait are not sent."),
         Endpoint::write(Method::POST, "/api/v2/webhooks/{webhook_id}/rotate-secret", "rotateWebhookSecret", rotate)
             .needs(Permission::WebhooksWrite)
-            .about("Gives a webhook a new secret. For 24 hours, its messages are signed with the previous one too.")
-            .optional_body::<Nothing>()
-            .returns::<WebhookWithSecret>(),
+            .about("Gives a webhook a new secret. For 24 hours, its messages are signed with the previous one too."),
         Endpoint::write(Method::POST, "/api/v2/webhooks/{webhook_id}/resume", "resumeWebhook", resume)
             .needs(Permission::WebhooksWrite)
-            .about("Lets a paused or disabled webhook continue where it stopped. After a restore, only an owner may.")
-            .optional_body::<Nothing>()
-            .returns::<DocumentView<Webhook>>(),
+            .about("Lets a paused or disabled webhook continue where it stopped. After a restore, only an owner may."),
         Endpoint::write(Method::POST, "/api/v2/webhooks/{webhook_id}/replay", "replayWebhook", replay)
             .needs(Permission::WebhooksWrite)
-            .about("Sends the events of a range of log indexes again, beside the new ones.")
-            .body::<NewWebhookReplay>()
-            .returns::<DocumentView<Webhook>>(),
+            .about("Sends the events of a range of log indexes again, beside the new ones."),
     ]
 }
 
@@ -147,7 +129,7 @@ impl Unchecked for GivenEventTypes {
 
     fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<Vec<String>> {
         if !(1..=TYPES_MAX).contains(&self.0.len()) {
-            check.wrong(at, "WRONG_LENGTH", format_args!("must have 1 to {TYPES_MAX} types"));
+            check.wrong(at, "WRONG_LENGTH", ErrorText::new("must have 1 to {max} types").with("max", TYPES_MAX));
         } else if let Err(message) = TypeFilter::parse(&self.0) {
             check.wrong(at, "INVALID", message);
         }
@@ -157,7 +139,11 @@ impl Unchecked for GivenEventTypes {
 
 fn check_url(call: &Call, check: &mut Check, url: &str) {
     if url.chars().count() > URL_CHARS_MAX {
-        check.wrong("/url", "TOO_LONG", format_args!("must have at most {URL_CHARS_MAX} characters"));
+        check.wrong(
+            "/url",
+            "TOO_LONG",
+            ErrorText::new("must have at most {max} characters").with("max", URL_CHARS_MAX),
+        );
     } else if let Err(message) = call.api.part::<WebhookBoard>().rules.check_url(url) {
         check.wrong("/url", "INVALID", message);
     }
@@ -170,18 +156,17 @@ pub async fn latest(call: &Call) -> ApiResult<(ReadView, String)> {
     Ok((view, Trace(lineage).to_string()))
 }
 
-fn with_secret(call: &Call, written: &Written, success: Success) -> ApiResult<Reply> {
+fn with_secret<const STATUS: u16>(call: &Call, written: &Written) -> ApiResult<TypedReply<WebhookWithSecret, STATUS>> {
     let document = written_document(written)?;
     // A retry after a change of the keyring has generated another secret than the stored one.
     let secret = call.api.part::<WebhookBoard>().unseal(&document.read::<Webhook>()?.sealed_secret);
     let secret = secret.ok_or_else(|| Problem::storage("cannot read the secret of the webhook: rotate it"))?;
     let view = WebhookWithSecret { webhook: DocumentView::new(document, written.index)?, secret };
-    Ok(Reply::json(success, &view).version(document.version).written(written.index, written.replayed))
+    Ok(TypedReply::new(&view).version(document.version).written(written))
 }
 
-async fn create(mut call: Call) -> ApiResult<Reply> {
-    let sent = call.body().await?;
-    let NewWebhook { name, url, types, permissions } = parse(&sent)?;
+async fn create(call: Call, sent: SentBody<NewWebhook>) -> ApiResult<Created<WebhookWithSecret>> {
+    let NewWebhook { name, url, types, permissions } = sent.parse()?;
     let mut check = Check::default();
     let name = check.value("/name", name);
     check_url(&call, &mut check, &url);
@@ -208,33 +193,30 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
         previous_secret_expires_at: None,
     };
     drop(view);
-    let operation = DocumentOperation::Create(json_text(&webhook));
-    let request = DocumentRequest { kind: Webhook::KIND.number, id: None, if_version: None, operation };
-    let written = call.write_under(call.key_of_content(&sent)?, Command::Document(request)).await?;
+
+    let written = call.write_under(call.key_of_content(sent.bytes())?, DocumentRequest::create(&webhook)).await?;
     board.created.notify_one();
-    let location = format!("{PATH}/{}", DocumentId::<Webhook>::from(written_document(&written)?.id));
-    Ok(with_secret(&call, &written, Success::Created)?.at(location))
+    Ok(with_secret(&call, &written)?.at(documents::location::<Webhook>(&written, PATH)?))
 }
 
-async fn list_all(call: Call) -> ApiResult<Reply> {
+async fn list_all(call: Call) -> ApiResult<Json<PageView<DocumentView<Webhook>>>> {
     let show = |_: &ReadView, document: &Document| {
         let webhook: Webhook = document.read()?;
         let is_shown = webhook.is_within(call.caller.permissions);
         Ok(is_shown.then(|| DocumentView::with(webhook, document, document.index)))
     };
-    documents::page::<Webhook, _>(&call, ListKey::ALL, show).await
+    documents::page_of::<Webhook, _>(&call, ListKey::ALL, show).await
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
-    let id = path_id::<Webhook>(&call)?;
+async fn read(call: Call, id: DocumentId<Webhook>) -> ApiResult<Json<DocumentView<Webhook>>> {
     let view = call.view(Reading::One).await?;
     let (document, webhook) = find(&call, &view, id)?;
     let reply = if headers::has_already(&call.headers, document.version) {
-        Reply::not_modified(document.version)
+        Json::not_modified(document.version)
     } else {
-        Reply::json(Success::Ok, &DocumentView::with(webhook, &document, document.index)).version(document.version)
+        Json::new(&DocumentView::with(webhook, &document, document.index)).version(document.version)
     };
-    Ok(reply.read(view.index(), view.staleness()))
+    Ok(reply.read(&view))
 }
 
 /// The webhook that a request changes.
@@ -264,19 +246,17 @@ impl WebhookWrite {
     ) -> ApiResult<Written> {
         let target = format!("{} {:?} ", self.id, expected.map(Expected::fingerprint));
         let key = call.key_of_content(&[target.as_bytes(), sent].concat())?;
-        documents::change_under(call, Some(key), self.id, expected, DocumentOperation::Perform(json_text(&action)))
-            .await
+        write_expected(call, Some(key), DocumentRequest::perform::<Webhook>(self.id.uid(), &action), expected).await
     }
 }
 
-fn shown(written: &Written) -> ApiResult<Reply> {
-    show_written::<Webhook>(written, written_document(written)?, Success::Ok)
-}
-
-async fn change(mut call: Call) -> ApiResult<Reply> {
-    let (id, expected) = (path_id::<Webhook>(&call)?, headers::if_match(&call.headers)?);
-    let sent = call.body().await?;
-    let WebhookPatch { name, url: Omittable(url), types, status: Omittable(status) } = parse(&sent)?;
+async fn change(
+    call: Call,
+    id: DocumentId<Webhook>,
+    expected: Expected,
+    sent: SentBody<WebhookPatch>,
+) -> ApiResult<Json<DocumentView<Webhook>>> {
+    let WebhookPatch { name, url: Omittable(url), types, status: Omittable(status) } = sent.parse()?;
     let is_empty = name.0.is_none() && url.is_none() && types.0.is_none() && status.is_none();
 
     let mut check = Check::default();
@@ -286,10 +266,10 @@ async fn change(mut call: Call) -> ApiResult<Reply> {
     }
     let types = check.value("/types", types);
     if status == Some(WebhookStatus::Disabled) {
-        check.wrong(format_args!("/status"), "INVALID", format_args!("must be ACTIVE or PAUSED"));
+        check.wrong("/status", "INVALID", "must be ACTIVE or PAUSED");
     }
     if is_empty {
-        check.wrong(format_args!(""), "REQUIRED", format_args!("must have at least one field"));
+        check.wrong("", "REQUIRED", "must have at least one field");
     }
     check.done(Some(()))?;
     let write = WebhookWrite::begin(&call, id).await?;
@@ -300,32 +280,27 @@ async fn change(mut call: Call) -> ApiResult<Reply> {
     }
     let delivered_index = reply.progress.map_or(0, |progress| progress.delivered_index);
     let change = WebhookChange { name, url, types, status, delivered_index, by: call.principal().public_name() };
-    shown(&write.perform(&call, &sent, Some(&expected), WebhookAction::Change(change)).await?)
+    shown(&write.perform(&call, sent.bytes(), Some(&expected), WebhookAction::Change(change)).await?)
 }
 
-async fn delete(call: Call) -> ApiResult<Reply> {
-    let (id, expected) = (path_id::<Webhook>(&call)?, headers::if_match(&call.headers)?);
+async fn delete(call: Call, id: DocumentId<Webhook>, expected: Expected) -> ApiResult<Json<DeletedView>> {
     WebhookWrite::begin(&call, id).await?;
-    let written = documents::change(&call, id, Some(&expected), DocumentOperation::Remove).await?;
+    let written = write_expected(&call, None, DocumentRequest::remove::<Webhook>(id.uid()), Some(&expected)).await?;
     let body = DeletedView { id: id.to_string(), deleted: true, log_index: written.index };
-    Ok(Reply::json(Success::Ok, &body).written(written.index, written.replayed))
+    Ok(Json::new(&body).written(&written))
 }
 
-async fn rotate(mut call: Call) -> ApiResult<Reply> {
-    let id = path_id::<Webhook>(&call)?;
-    parse_or_empty::<Nothing>(&call.body().await?)?;
+async fn rotate(call: Call, id: DocumentId<Webhook>, _: NoBody) -> ApiResult<Json<WebhookWithSecret>> {
     let write = WebhookWrite::begin(&call, id).await?;
     let secret = WebhookSecret::text_of(&call.secret("webhook", &id.uid().to_string())?);
     let action = WebhookAction::RotateSecret {
         sealed_secret: call.api.part::<WebhookBoard>().seal(&secret),
         previous_expires_at: Timestamp::clamped(call.api.shop.wall_ms() + ROTATION_MS),
     };
-    with_secret(&call, &write.perform(&call, &[], None, action).await?, Success::Ok)
+    with_secret(&call, &write.perform(&call, &[], None, action).await?)
 }
 
-async fn resume(mut call: Call) -> ApiResult<Reply> {
-    let id = path_id::<Webhook>(&call)?;
-    parse_or_empty::<Nothing>(&call.body().await?)?;
+async fn resume(call: Call, id: DocumentId<Webhook>, _: NoBody) -> ApiResult<Json<DocumentView<Webhook>>> {
     let write = WebhookWrite::begin(&call, id).await?;
     let is_restored = write.webhook.as_ref().is_some_and(|webhook| webhook.lineage != write.lineage);
     if is_restored && !call.caller.permissions.include(Role::Owner.permissions()) {
@@ -335,10 +310,12 @@ async fn resume(mut call: Call) -> ApiResult<Reply> {
     shown(&write.perform(&call, &[], None, action).await?)
 }
 
-async fn replay(mut call: Call) -> ApiResult<Reply> {
-    let id = path_id::<Webhook>(&call)?;
-    let sent = call.body().await?;
-    let given = parse::<NewWebhookReplay>(&sent)?;
+async fn replay(
+    call: Call,
+    id: DocumentId<Webhook>,
+    sent: SentBody<NewWebhookReplay>,
+) -> ApiResult<Json<DocumentView<Webhook>>> {
+    let given = sent.parse()?;
     let mut check = Check::default();
     let from = check.read("/from_index", given.from_index);
     let to = check.value("/to_index", given.to_index);
@@ -347,10 +324,11 @@ async fn replay(mut call: Call) -> ApiResult<Reply> {
     let to_index = to.map_or(write.head_index, |to| to.min(write.head_index));
     let mut check = Check::default();
     if from_index > to_index {
-        check.wrong(format_args!("/from_index"), "INVALID", format_args!("is after the end of the range, {to_index}"));
+        let message = ErrorText::new("is after the end of the range, {to_index}").with("to_index", to_index);
+        check.wrong("/from_index", "INVALID", message);
     }
     // Concurrent requests, also on different nodes, have the same log index but different trace ids.
     let number = call.api.new_trace() as u64 % INDEX_MAX.unsigned_abs() + 1;
     let replay = check.done(Some(WebhookReplay { from_index, to_index, number }))?;
-    shown(&write.perform(&call, &sent, None, WebhookAction::StartReplay(replay)).await?)
+    shown(&write.perform(&call, sent.bytes(), None, WebhookAction::StartReplay(replay)).await?)
 }

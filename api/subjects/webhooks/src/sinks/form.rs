@@ -6,7 +6,7 @@ use agora_api_base::{
     response::problem::ApiResult,
 };
 use agora_api_feed::events::TypeFilter;
-use agora_domain::pricing::CheckedRule;
+use agora_domain::{ErrorText, pricing::CheckedRule};
 use serde_json::Value;
 
 pub static FORM: Form<Sink> = Form::new(checked).checking_changes(check_change);
@@ -15,7 +15,7 @@ pub static FORM: Form<Sink> = Form::new(checked).checking_changes(check_change);
 fn checked(sink: Sink, reader: &mut RuleReader<'_>) -> ApiResult<Sink> {
     reader.report(sink.faults());
     if !(1..=TYPES_MAX).contains(&sink.types.len()) {
-        reader.wrong("/types", "WRONG_LENGTH", format_args!("must have 1 to {TYPES_MAX} items"));
+        reader.wrong("/types", "WRONG_LENGTH", ErrorText::new("must have 1 to {max} items").with("max", TYPES_MAX));
     } else if let Err(message) = TypeFilter::parse(&sink.types) {
         reader.wrong("/types", "INVALID", message);
     }
@@ -24,10 +24,10 @@ fn checked(sink: Sink, reader: &mut RuleReader<'_>) -> ApiResult<Sink> {
 
 fn check_change(after: &Sink, before: &Sink, given: &Value, reader: &mut RuleReader<'_>) {
     if before.status == WebhookStatus::Disabled && after.status != before.status {
-        reader.wrong("/status", "INVALID", format_args!("is DISABLED: resume the sink"));
+        reader.wrong("/status", "INVALID", "is DISABLED: resume the sink");
     }
     // Otherwise a client could have the secret sent to its own server.
     if after.secret.is_some() && given.get("secret").is_none() && !after.has_servers_of(before) {
-        reader.wrong("/secret", "REQUIRED", format_args!("is required again for other servers"));
+        reader.wrong("/secret", "REQUIRED", "is required again for other servers");
     }
 }

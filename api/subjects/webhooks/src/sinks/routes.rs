@@ -5,25 +5,24 @@ use std::time::Duration;
 use agora_actors::{ReadView, Written};
 use agora_api_base::{
     access::auth::Access,
-    documents::{self, DeletedView, DocumentView, json_text, path_id, show_written},
-    endpoint::{Call, Endpoint, written_document},
+    documents::{self, DeletedView, DocumentView, write_expected},
+    endpoint::{Call, Endpoint, NoBody, SentBody, written_document},
     forms::{NewBody, PatchBody, RuleWrite},
     kinds::{Sink, SinkAction, WebhookFault},
     request::{
-        body::{Nothing, parse_or_empty},
         check::Check,
-        headers::{self, Reading},
+        headers::{Expected, Reading},
     },
     response::{
         page::PageView,
-        problem::{ApiResult, Code, Problem, Success},
-        reply::Reply,
+        problem::{ApiResult, Code, Problem},
+        typed::{Created, Json, TypedReply},
     },
 };
 use agora_connectors::OutletFault;
 use agora_domain::{
-    Command, Document, Uid,
-    document::{DocumentBody, DocumentId, DocumentOperation, ListKey},
+    Document, ErrorText,
+    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
     id::PrefixedId,
     people::{Permission, Permissions, Role},
 };
@@ -55,40 +54,27 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::write(Method::POST, PATH, "createSink", create)
             .needs(Permission::WebhooksWrite)
-            .about("Creates a sink, which sends events to NATS JetStream, Kafka or a bucket.")
-            .body::<NewBody<Sink>>()
-            .creates::<SinkView>(),
+            .about("Creates a sink, which sends events to NATS JetStream, Kafka or a bucket."),
         Endpoint::get(PATH, Access::Shop, "listSinks", list_all)
             .needs(Permission::WebhooksRead)
             .about("Lists the sinks whose permissions the client has, with their progress, oldest first.")
-            .reads(&["limit", "cursor"])
-            .returns::<PageView<SinkView>>(),
+            .reads(&["limit", "cursor"]),
         Endpoint::get(ONE, Access::Shop, "getSink", read)
             .needs(Permission::WebhooksRead)
-            .about("Returns a sink with its state, its lag and its last error.")
-            .returns::<SinkView>(),
+            .about("Returns a sink with its state, its lag and its last error."),
         Endpoint::write(Method::PATCH, ONE, "changeSink", change)
             .needs(Permission::WebhooksWrite)
-            .about("Changes or pauses a sink. The events that wait go to its new target.")
-            .versioned()
-            .body::<PatchBody<Sink>>()
-            .returns::<SinkView>(),
+            .about("Changes or pauses a sink. The events that wait go to its new target."),
         Endpoint::write(Method::DELETE, ONE, "deleteSink", delete)
             .needs(Permission::WebhooksWrite)
-            .about("Deletes a sink, if `If-Match` names its version. The events that wait are not sent.")
-            .versioned()
-            .returns::<DeletedView>(),
+            .about("Deletes a sink, if `If-Match` names its version. The events that wait are not sent."),
         Endpoint::write(Method::POST, "/api/v2/sinks/{sink_id}/resume", "resumeSink", resume)
             .needs(Permission::WebhooksWrite)
-            .about("Lets a paused or disabled sink continue where it stopped. After a restore, only an owner may.")
-            .optional_body::<Nothing>()
-            .returns::<SinkView>(),
+            .about("Lets a paused or disabled sink continue where it stopped. After a restore, only an owner may."),
         Endpoint::act(Method::POST, "/api/v2/sinks/{sink_id}/check", "checkSink", check)
             .needs(Permission::WebhooksWrite)
             .requires(Access::Shop)
-            .about("Tests the connection from this node, also of a paused sink. It sends no event.")
-            .optional_body::<Nothing>()
-            .returns::<SinkCheck>(),
+            .about("Tests the connection from this node, also of a paused sink. It sends no event."),
     ]
 }
 
@@ -117,8 +103,10 @@ fn show(call: &Call, view: &ReadView, document: &Document, sink: Sink, runs: &Si
     Ok(SinkView { sink: DocumentView::with(sink, document, document.index), progress: Some(progress) })
 }
 
-fn shown(written: &Written, success: Success) -> ApiResult<Reply> {
-    show_written::<Sink>(written, written_document(written)?, success)
+fn shown<const STATUS: u16>(written: &Written) -> ApiResult<TypedReply<SinkView, STATUS>> {
+    let document = written_document(written)?;
+    let view = SinkView { sink: DocumentView::new(document, written.index)?, progress: None };
+    Ok(TypedReply::new(&view).version(document.version).written(written))
 }
 
 fn find(call: &Call, view: &ReadView, id: DocumentId<Sink>) -> ApiResult<(Document, Sink)> {
@@ -137,15 +125,14 @@ async fn changed_sink(call: &Call, id: DocumentId<Sink>) -> ApiResult<(Option<Si
 }
 
 /// Encrypts the secret first, so that neither the document nor the request's fingerprint depends on clear text.
-async fn receive(call: &mut Call, id: Option<Uid>) -> ApiResult<RuleWrite> {
-    let mut write = RuleWrite::receive(call, id).await?;
+fn sealed(call: &Call, mut write: RuleWrite) -> ApiResult<RuleWrite> {
     let mut check = Check::default();
     if let Some(Value::String(secret)) = write.given.get_mut("secret") {
         if secret.trim().is_empty() {
-            check.wrong(format_args!("/secret"), "INVALID", format_args!("must not be blank"));
+            check.wrong("/secret", "INVALID", "must not be blank");
         } else if secret.len() > SECRET_BYTES_MAX {
-            let at = format_args!("/secret");
-            check.wrong(at, "INVALID", format_args!("must have at most {SECRET_BYTES_MAX} characters"));
+            let message = ErrorText::new("must have at most {max} characters").with("max", SECRET_BYTES_MAX);
+            check.wrong("/secret", "INVALID", message);
         }
         *secret = call.api.part::<WebhookBoard>().seal(secret);
     }
@@ -156,13 +143,13 @@ async fn receive(call: &mut Call, id: Option<Uid>) -> ApiResult<RuleWrite> {
 fn check_endpoint(call: &Call, sink: &Sink) -> ApiResult<()> {
     let (mut check, client) = (Check::default(), &call.api.part::<WebhookBoard>().client);
     if let Some(Err(message)) = sink.s3.as_ref().map(|s3| BucketWriter::new(s3, "unused", client)) {
-        check.wrong(format_args!("/s3/endpoint"), "INVALID", format_args!("{message}"));
+        check.wrong("/s3/endpoint", "INVALID", message);
     }
     Ok(check.done(Some(()))?)
 }
 
-async fn create(mut call: Call) -> ApiResult<Reply> {
-    let write = receive(&mut call, None).await?;
+async fn create(call: Call, sent: SentBody<NewBody<Sink>>) -> ApiResult<Created<SinkView>> {
+    let write = sealed(&call, RuleWrite::new(&call, &sent).await?)?;
     let (view, lineage) = latest(&call).await?;
     let next_index = view.index() + 1;
     drop(view);
@@ -175,75 +162,71 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
             sink.from_index = next_index;
         }
         (sink.managed_by, sink.lineage) = (call.principal().public_name(), lineage);
-        write.request::<Sink>(DocumentOperation::Create(json_text(&sink))).map(Command::Document)
+        Ok(DocumentRequest::create(&sink).into())
     };
     let written = write.submit(&call, command).await?;
     call.api.part::<SinkBoard>().created.notify_one();
-    let location = format!("{PATH}/{}", DocumentId::<Sink>::from(written_document(&written)?.id));
-    Ok(shown(&written, Success::Created)?.at(location))
+    Ok(shown(&written)?.at(documents::location::<Sink>(&written, PATH)?))
 }
 
-async fn list_all(call: Call) -> ApiResult<Reply> {
+async fn list_all(call: Call) -> ApiResult<Json<PageView<SinkView>>> {
     let runs = ask_leader(&call.api).await;
     let item = |view: &ReadView, document: &Document| {
         let sink: Sink = document.read()?;
         let is_shown = call.caller.permissions.include(Permissions::of(&sink.permissions));
         is_shown.then(|| show(&call, view, document, sink, &runs)).transpose()
     };
-    documents::page::<Sink, _>(&call, ListKey::ALL, item).await
+    documents::page_of::<Sink, _>(&call, ListKey::ALL, item).await
 }
 
-async fn read(call: Call) -> ApiResult<Reply> {
-    let id = path_id::<Sink>(&call)?;
+async fn read(call: Call, id: DocumentId<Sink>) -> ApiResult<Json<SinkView>> {
     let runs = ask_leader(&call.api).await;
     let view = call.view(Reading::One).await?;
     let (document, sink) = find(&call, &view, id)?;
-    let reply = Reply::json(Success::Ok, &show(&call, &view, &document, sink, &runs)?);
-    Ok(reply.version(document.version).read(view.index(), view.staleness()))
+    let reply = Json::new(&show(&call, &view, &document, sink, &runs)?);
+    Ok(reply.version(document.version).read(&view))
 }
 
-async fn change(mut call: Call) -> ApiResult<Reply> {
-    let id = path_id::<Sink>(&call)?;
-    let write = receive(&mut call, Some(id.uid())).await?;
+async fn change(
+    call: Call,
+    id: DocumentId<Sink>,
+    expected: Expected,
+    sent: SentBody<PatchBody<Sink>>,
+) -> ApiResult<Json<SinkView>> {
+    let write = sealed(&call, RuleWrite::changing(&call, id.uid(), expected, &sent).await?)?;
     changed_sink(&call, id).await?;
     let command = |write: &RuleWrite| {
-        let mut request = write.patch(&FORM)?;
-        if let DocumentOperation::Put(content) = &mut request.operation {
-            let before: Sink = serde_json::from_value(write.stored_content::<Sink>()?).map_err(Problem::storage)?;
-            let after = Sink::parse(content).map_err(Problem::storage)?;
-            if after.s3 != before.s3 {
-                check_endpoint(&call, &after)?;
-            }
-            *content = json_text(&after.following(before, call.principal().public_name()));
+        let request = write.patch(&FORM)?;
+        let DocumentOperation::Put(content) = &request.operation else { return Ok(request.into()) };
+
+        let before: Sink = serde_json::from_value(write.stored_content::<Sink>()?).map_err(Problem::storage)?;
+        let after = Sink::parse(content).map_err(Problem::storage)?;
+        if after.s3 != before.s3 {
+            check_endpoint(&call, &after)?;
         }
-        Ok(Command::Document(request))
+        write.replace_with(&after.following(before, call.principal().public_name()))
     };
-    shown(&write.submit(&call, command).await?, Success::Ok)
+    shown(&write.submit(&call, command).await?)
 }
 
-async fn delete(call: Call) -> ApiResult<Reply> {
-    let (id, expected) = (path_id::<Sink>(&call)?, headers::if_match(&call.headers)?);
+async fn delete(call: Call, id: DocumentId<Sink>, expected: Expected) -> ApiResult<Json<DeletedView>> {
     changed_sink(&call, id).await?;
-    let written = documents::change(&call, id, Some(&expected), DocumentOperation::Remove).await?;
+    let written = write_expected(&call, None, DocumentRequest::remove::<Sink>(id.uid()), Some(&expected)).await?;
     let body = DeletedView { id: id.to_string(), deleted: true, log_index: written.index };
-    Ok(Reply::json(Success::Ok, &body).written(written.index, written.replayed))
+    Ok(Json::new(&body).written(&written))
 }
 
-async fn resume(mut call: Call) -> ApiResult<Reply> {
-    let id = path_id::<Sink>(&call)?;
-    parse_or_empty::<Nothing>(&call.body().await?)?;
+async fn resume(call: Call, id: DocumentId<Sink>, _: NoBody) -> ApiResult<Json<SinkView>> {
     let (sink, lineage) = changed_sink(&call, id).await?;
     let is_restored = sink.is_some_and(|sink| sink.lineage != lineage);
     if is_restored && !call.caller.permissions.include(Role::Owner.permissions()) {
         return Err(Problem::new(Code::Forbidden, "the shop was restored, so only an owner can resume this sink"));
     }
-    let action = json_text(&SinkAction::Resume { lineage, by: call.principal().public_name() });
-    shown(&documents::change(&call, id, None, DocumentOperation::Perform(action)).await?, Success::Ok)
+    let action = SinkAction::Resume { lineage, by: call.principal().public_name() };
+    shown(&call.write(DocumentRequest::perform::<Sink>(id.uid(), &action)).await?)
 }
 
-async fn check(mut call: Call) -> ApiResult<Reply> {
-    let id = path_id::<Sink>(&call)?;
-    parse_or_empty::<Nothing>(&call.body().await?)?;
+async fn check(call: Call, id: DocumentId<Sink>, _: NoBody) -> ApiResult<Json<SinkCheck>> {
     let (sink, cleared) = {
         let (view, _) = latest(&call).await?;
         let (_, sink) = find(&call, &view, id)?;
@@ -266,5 +249,5 @@ async fn check(mut call: Call) -> ApiResult<Reply> {
     let error =
         timeout(CHECK_TIMEOUT, test).await.map_or_else(|_| Some(OutletFault::Unreachable.error(late)), Result::err);
     let (error_code, error) = error.map(|error| (error.code, error.message)).unzip();
-    Ok(Reply::json(Success::Ok, &SinkCheck { works: error.is_none(), error, error_code }))
+    Ok(Json::new(&SinkCheck { works: error.is_none(), error, error_code }))
 }
