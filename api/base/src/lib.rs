@@ -21,6 +21,7 @@ pub mod keyring;
 pub mod kinds;
 pub mod languages;
 pub mod long_work;
+pub mod outlets;
 pub mod pacer;
 pub mod parts;
 pub mod paused;

@@ -12,15 +12,12 @@ use std::{
 
 use agora_actors::ReadView;
 use agora_api_base::{
-    config::ApiConfig,
     kinds::{ParkedDelivery, Webhook},
-    parts::Part,
+    outlets::log_time_ms,
     prometheus::MetricsPage,
     response::problem::{ApiResult, Problem},
     state::ApiState,
-    vault::KeyVault,
 };
-use agora_connectors::{ProviderKeys, TargetClient, TargetRules, WebhookSecret};
 use agora_domain::{EventId, Uid, document::DocumentId, id::PrefixedId};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
@@ -36,8 +33,7 @@ use crate::{
 
 /// Maximum number of attempts that are kept of one webhook.
 const ATTEMPTS_MAX: usize = 1_000;
-const SERVICE: &str = "webhooks";
-const SECRET: &str = "secret";
+pub const SERVICE: &str = "webhooks";
 
 /// The schedule of a webhook, which its worker, its calls and the job share.
 pub struct SharedSchedule {
@@ -48,7 +44,7 @@ pub struct SharedSchedule {
 
 /// Empty unless this node is the leader.
 #[derive(Default)]
-pub struct RunningWebhooks {
+pub struct WebhookBoard {
     pub schedules: Mutex<BTreeMap<Uid, Arc<SharedSchedule>>>,
     /// Newest first.
     pub attempts: Mutex<BTreeMap<Uid, VecDeque<WebhookAttempt>>>,
@@ -57,37 +53,6 @@ pub struct RunningWebhooks {
     succeeded: AtomicU64,
     failed: AtomicU64,
     pub dead: AtomicU64,
-}
-
-pub struct WebhookBoard {
-    pub rules: TargetRules,
-    pub client: TargetClient,
-    vault: KeyVault,
-    pub running: Arc<RunningWebhooks>,
-    /// Tells the job that a webhook was created through this node.
-    pub created: Notify,
-}
-
-impl Part for WebhookBoard {
-    fn new(config: &ApiConfig) -> Self {
-        let rules = TargetRules { private_networks: config.webhooks_reach_private_networks, section: "webhooks" };
-        let (client, vault) = (TargetClient::outbound(rules, &config.services.client), KeyVault::new(&config.keyring));
-        Self { rules, client, vault, running: Arc::default(), created: Notify::new() }
-    }
-}
-
-impl WebhookBoard {
-    pub fn seal(&self, secret: &str) -> String {
-        self.vault.encrypt(&ProviderKeys([(SECRET.to_owned(), secret.to_owned())].into()))
-    }
-
-    pub fn open(&self, sealed: &str) -> Option<WebhookSecret> {
-        WebhookSecret::parse(&self.unseal(sealed)?)
-    }
-
-    pub fn unseal(&self, sealed: &str) -> Option<String> {
-        self.vault.decrypt(sealed)?.0.remove(SECRET)
-    }
 }
 
 #[derive(Serialize, Deserialize)]
@@ -109,7 +74,11 @@ pub struct BoardReply {
     pub previous_index: u64,
 }
 
-impl RunningWebhooks {
+impl WebhookBoard {
+    pub fn of(api: &ApiState) -> &Arc<Self> {
+        api.part()
+    }
+
     /// Returns the number that the attempt has got.
     pub fn record(&self, webhook: Uid, attempt: WebhookAttempt) -> u64 {
         let counter = if attempt.error.is_none() { &self.succeeded } else { &self.failed };
@@ -122,7 +91,7 @@ impl RunningWebhooks {
         number
     }
 
-    fn answer(&self, webhook: Uid, query: BoardQuery, now: i64) -> BoardReply {
+    pub fn reply(&self, webhook: Uid, query: BoardQuery, now: i64) -> BoardReply {
         let shared = self.schedules.lock().get(&webhook).cloned();
         let is_store = matches!(query, BoardQuery::Store);
         let attempts = match query {
@@ -156,21 +125,6 @@ impl RunningWebhooks {
     }
 }
 
-/// Returns the log time, which runs only on the leader.
-pub fn log_time_ms(api: &ApiState) -> i64 {
-    api.shop.cluster().journal().log_time_ms()
-}
-
-/// Lets this node answer [`ask_leader`].
-pub fn serve(api: &ApiState) {
-    let running = Arc::clone(&api.part::<WebhookBoard>().running);
-    let service = move |request: &[u8], now: i64| {
-        let (webhook, query): (DocumentId<Webhook>, BoardQuery) = serde_json::from_slice(request).ok()?;
-        serde_json::to_vec(&running.answer(webhook.uid(), query, now)).ok()
-    };
-    api.shop.serve_as_leader(SERVICE, Arc::new(service));
-}
-
 /// # Errors
 /// 503 if the leader does not reply.
 pub async fn ask_leader(api: &ApiState, webhook: DocumentId<Webhook>, query: BoardQuery) -> ApiResult<BoardReply> {
@@ -195,7 +149,8 @@ pub async fn wait_stored(api: &ApiState, is_stored: impl Fn(&ReadView) -> ApiRes
 }
 
 pub fn feed_positions(api: &ApiState) -> Vec<(String, u64)> {
-    let (schedules, now) = (api.part::<WebhookBoard>().running.schedules.lock().clone(), log_time_ms(api));
+    let schedules = WebhookBoard::of(api).schedules.lock().clone();
+    let now = log_time_ms(api);
     let positions = schedules.into_iter().map(|(id, shared)| {
         let progress = shared.schedule.lock().progress(now);
         (DocumentId::<Webhook>::from(id).to_string(), progress.delivered_index)
@@ -206,7 +161,7 @@ pub fn feed_positions(api: &ApiState) -> Vec<(String, u64)> {
 pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
     const ATTEMPTS: &str = "agora_webhook_attempts_total";
     const LAG: &str = "agora_webhook_lag_seconds";
-    let (running, now) = (&api.part::<WebhookBoard>().running, log_time_ms(api));
+    let (running, now) = (WebhookBoard::of(api), log_time_ms(api));
     page.head(ATTEMPTS, "counter", "Calls to the receivers of webhooks while this node was the leader.");
     for (result, calls) in [("succeeded", &running.succeeded), ("failed", &running.failed)] {
         page.sample(ATTEMPTS, &format!("result=\"{result}\""), calls.load(Ordering::Relaxed));

@@ -1,7 +1,7 @@
 //! Events that are sent to the servers of others.
 //!
 //! Reading order: `schedule` (what is sent when), `subscription`, `message` and `sender` (one message),
-//! `jobs` (the leader's work), `board` (its memory), then the endpoints in `webhooks` and `deliveries`.
+//! `board` (the leader's memory), `jobs` (its work), then the endpoints in `webhooks` and `deliveries`.
 //! `sinks` send the same events to brokers and buckets.
 
 mod access;

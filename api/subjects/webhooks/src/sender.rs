@@ -5,7 +5,8 @@ use std::{collections::BTreeMap, time::Duration};
 use agora_actors::ReadView;
 use agora_api_base::{
     kinds::{Webhook, WebhookFault},
-    response::{problem::ApiResult, text::Trace, time::pause_ms},
+    outlets::{OutletAccess, obstacle},
+    response::{problem::ApiResult, time::pause_ms},
     state::ApiState,
 };
 use agora_connectors::{TargetClient, WebhookSecret};
@@ -15,7 +16,6 @@ use tokio::time::{Instant, timeout, timeout_at};
 
 use crate::{
     attempt::{WebhookAttempt, WebhookAttemptResult, WebhookRequest, WebhookResponse},
-    board::WebhookBoard,
     schedule::SendResult,
     subscription::WebhookSubscription,
 };
@@ -50,15 +50,12 @@ impl WebhookSender {
     /// # Errors
     /// 500 for storage errors.
     pub fn new(api: &ApiState, view: &ReadView, id: Uid, webhook: &Webhook) -> ApiResult<Result<Self, WebhookFault>> {
-        if api.lineage().is_none_or(|lineage| Trace(lineage).to_string() != webhook.lineage) {
-            return Ok(Err(WebhookFault::Restored));
+        if let Some(fault) = obstacle(api, view, &webhook.lineage, &webhook.managed_by, &webhook.permissions)? {
+            return Ok(Err(fault));
         }
-        if !view.has_manager(&webhook.managed_by, &webhook.permissions, api.shop.wall_ms())? {
-            return Ok(Err(WebhookFault::AccessLost));
-        }
-        let board = api.part::<WebhookBoard>();
-        let Some(secret) = board.open(&webhook.sealed_secret) else { return Ok(Err(WebhookFault::SecretUnreadable)) };
-        let previous = webhook.sealed_previous_secret.as_deref().and_then(|sealed| board.open(sealed));
+        let open = |sealed: &str| WebhookSecret::parse(&api.part::<OutletAccess>().unseal(sealed)?);
+        let Some(secret) = open(&webhook.sealed_secret) else { return Ok(Err(WebhookFault::SecretUnreadable)) };
+        let previous = webhook.sealed_previous_secret.as_deref().and_then(open);
         Ok(Ok(Self {
             api: api.clone(),
             url: webhook.url.clone(),
@@ -105,7 +102,7 @@ impl WebhookSender {
     async fn exchange(&self, headers: &BTreeMap<String, String>, body: String) -> Result<WebhookResponse, String> {
         let deadline = Instant::now() + CALL_TIMEOUT;
         let late = |_| format!("no response within {} s", CALL_TIMEOUT.as_secs());
-        let client = &self.api.part::<WebhookBoard>().client;
+        let client = &self.api.part::<OutletAccess>().client;
         let request = timeout_at(deadline, client.post(&self.url)).await.map_err(late)??;
         let request = headers.iter().fold(request, |request, (name, value)| request.header(name, value));
         let sent = timeout_at(deadline, request.body(body).send()).await;

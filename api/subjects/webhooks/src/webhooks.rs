@@ -8,6 +8,7 @@ use agora_api_base::{
     documents::{self, DeletedView, DocumentView, shown, write_expected},
     endpoint::{Call, Endpoint, NoBody, SentBody, written_document},
     kinds::{INDEX_MAX, TYPES_MAX, Webhook, WebhookAction, WebhookChange, WebhookReplay, WebhookStatus},
+    outlets::OutletAccess,
     request::{
         check::Check,
         headers::{self, Expected, Reading},
@@ -36,7 +37,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     access::{find, granted},
-    board::{BoardQuery, WebhookBoard, ask_leader, wait_stored},
+    board::{BoardQuery, ask_leader, wait_stored},
     jobs::stored_previous_index,
 };
 
@@ -144,7 +145,7 @@ fn check_url(call: &Call, check: &mut Check, url: &str) {
             "TOO_LONG",
             ErrorText::new("must have at most {max} characters").with("max", URL_CHARS_MAX),
         );
-    } else if let Err(message) = call.api.part::<WebhookBoard>().rules.check_url(url) {
+    } else if let Err(message) = call.api.part::<OutletAccess>().client.rules().check_url(url) {
         check.wrong("/url", "INVALID", message);
     }
 }
@@ -159,7 +160,7 @@ pub async fn latest(call: &Call) -> ApiResult<(ReadView, String)> {
 fn with_secret<const STATUS: u16>(call: &Call, written: &Written) -> ApiResult<TypedReply<WebhookWithSecret, STATUS>> {
     let document = written_document(written)?;
     // A retry after a change of the keyring has generated another secret than the stored one.
-    let secret = call.api.part::<WebhookBoard>().unseal(&document.read::<Webhook>()?.sealed_secret);
+    let secret = call.api.part::<OutletAccess>().unseal(&document.read::<Webhook>()?.sealed_secret);
     let secret = secret.ok_or_else(|| Problem::storage("cannot read the secret of the webhook: rotate it"))?;
     let view = WebhookWithSecret { webhook: DocumentView::new(document, written.index)?, secret };
     Ok(TypedReply::new(&view).version(document.version).written(written))
@@ -174,7 +175,7 @@ async fn create(call: Call, sent: SentBody<NewWebhook>) -> ApiResult<Created<Web
     check.done(Some(()))?;
     let permissions = granted(&call, Webhook::KIND.name, permissions.0.as_deref())?;
     let (view, lineage) = latest(&call).await?;
-    let (board, secret) = (call.api.part::<WebhookBoard>(), WebhookSecret::text_of(&call.secret("webhook", &url)?));
+    let secret = WebhookSecret::text_of(&call.secret("webhook", &url)?);
     let webhook = Webhook {
         name,
         url,
@@ -188,14 +189,13 @@ async fn create(call: Call, sent: SentBody<NewWebhook>) -> ApiResult<Created<Web
         announces_restore: false,
         start_index: view.index(),
         replay: None,
-        sealed_secret: board.seal(&secret),
+        sealed_secret: call.api.part::<OutletAccess>().seal(&secret),
         sealed_previous_secret: None,
         previous_secret_expires_at: None,
     };
     drop(view);
 
     let written = call.write_under(call.key_of_content(sent.bytes())?, DocumentRequest::create(&webhook)).await?;
-    board.created.notify_one();
     Ok(with_secret(&call, &written)?.at(documents::location::<Webhook>(&written, PATH)?))
 }
 
@@ -294,7 +294,7 @@ async fn rotate(call: Call, id: DocumentId<Webhook>, _: NoBody) -> ApiResult<Jso
     let write = WebhookWrite::begin(&call, id).await?;
     let secret = WebhookSecret::text_of(&call.secret("webhook", &id.uid().to_string())?);
     let action = WebhookAction::RotateSecret {
-        sealed_secret: call.api.part::<WebhookBoard>().seal(&secret),
+        sealed_secret: call.api.part::<OutletAccess>().seal(&secret),
         previous_expires_at: Timestamp::clamped(call.api.shop.wall_ms() + ROTATION_MS),
     };
     with_secret(&call, &write.perform(&call, &[], None, action).await?)

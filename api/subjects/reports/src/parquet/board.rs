@@ -1,28 +1,22 @@
 //! What the leader knows about the uploads in its memory, and whether they may run.
 
-use std::{sync::Arc, time::Duration};
+use std::sync::Arc;
 
 use agora_actors::ReadView;
 use agora_api_base::{
-    config::ApiConfig,
-    parts::Part,
+    kinds::WebhookFault,
+    outlets::{OutletAccess, OutletHealth, obstacle},
     prometheus::MetricsPage,
-    response::{problem::ApiResult, text::Trace},
+    response::problem::ApiResult,
     state::ApiState,
-    vault::KeyVault,
 };
-use agora_connectors::{OutletError, ProviderKeys, TargetClient, TargetRules};
 use agora_domain::{Uid, bucket::BucketTarget, people::Permission, time::Timestamp};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
-use tokio::time::Instant;
 
 use super::report_export::ReportExport;
 
-const SERVICE: &str = "report-export";
-const SECRET: &str = "secret";
-/// Maximum time for which a read waits for the leader.
-const ASK_TIMEOUT: Duration = Duration::from_secs(2);
+pub const SERVICE: &str = "report-export";
 
 pub const STATES: [&str; 8] =
     ["OFF", "PAUSED", "RESTORED", "ACCESS_LOST", "SECRET_UNREADABLE", "RUNNING", "RETRYING", "UNKNOWN"];
@@ -33,9 +27,11 @@ pub struct UploadRun {
     pub uploaded_until: Option<Timestamp>,
     pub uploaded_files: u64,
     pub last_upload_at: Option<Timestamp>,
-    pub last_error: Option<(OutletError, Timestamp)>,
-    /// Number of failures since the last success, and the time of the first of them.
-    pub streak: Option<(u32, i64)>,
+    #[serde(flatten)]
+    pub health: OutletHealth,
+    /// The document without `failing_since`, because the job's own notices keep its counts.
+    #[serde(skip)]
+    pub settings: ReportExport,
     /// The last time at which no file was missing.
     #[serde(skip)]
     pub succeeded_ms: Option<i64>,
@@ -50,24 +46,13 @@ pub struct UploadRun {
     pub catalogue_hashes: [Option<Uid>; 2],
 }
 
-pub struct UploadBoard {
-    pub client: TargetClient,
-    pub run: Arc<Mutex<UploadRun>>,
-    vault: KeyVault,
-}
+/// Empty unless this node is the leader.
+#[derive(Default)]
+pub struct UploadBoard(pub Mutex<Option<UploadRun>>);
 
-impl Part for UploadBoard {
-    fn new(config: &ApiConfig) -> Self {
-        let rules = TargetRules { private_networks: config.webhooks_reach_private_networks, section: "webhooks" };
-        let client = TargetClient::outbound(rules, &config.services.client);
-        Self { client, run: Arc::default(), vault: KeyVault::new(&config.keyring) }
-    }
-}
-
-impl UploadBoard {
-    pub fn seal(&self, secret: &str) -> String {
-        self.vault.encrypt(&ProviderKeys([(SECRET.to_owned(), secret.to_owned())].into()))
-    }
+/// Keeps no change after the job has ended, so that a former leader has no metrics.
+pub fn with_run<T>(api: &ApiState, change: impl FnOnce(&mut UploadRun) -> T) -> T {
+    change(api.part::<Arc<UploadBoard>>().0.lock().as_mut().unwrap_or(&mut UploadRun::default()))
 }
 
 /// A bucket to which the shop may upload.
@@ -75,10 +60,6 @@ pub struct ClearedBucket {
     pub target: BucketTarget,
     pub secret: String,
     pub lineage: String,
-}
-
-pub fn lineage(api: &ApiState) -> Option<String> {
-    api.lineage().map(|lineage| Trace(lineage).to_string())
 }
 
 pub const MANAGER_NEEDS: [Permission; 3] = [Permission::WebhooksWrite, Permission::OrdersRead, Permission::CatalogRead];
@@ -90,38 +71,26 @@ pub fn clearance(
     export: ReportExport,
 ) -> ApiResult<Result<ClearedBucket, &'static str>> {
     let Some(target) = export.s3 else { return Ok(Err("OFF")) };
-    let Some(lineage) = lineage(api).filter(|own| Some(own) == export.lineage.as_ref()) else {
-        return Ok(Err("RESTORED"));
-    };
-    if export.paused {
-        return Ok(Err("PAUSED"));
+    let lineage = export.lineage.unwrap_or_default();
+    match obstacle(api, rows, &lineage, &export.managed_by.unwrap_or_default(), &MANAGER_NEEDS)? {
+        Some(WebhookFault::Restored) => return Ok(Err("RESTORED")),
+        _ if export.paused => return Ok(Err("PAUSED")),
+        Some(_) => return Ok(Err("ACCESS_LOST")),
+        None => {}
     }
-    if !rows.has_manager(&export.managed_by.unwrap_or_default(), &MANAGER_NEEDS, api.shop.wall_ms())? {
-        return Ok(Err("ACCESS_LOST"));
-    }
-    let secret = export.secret.and_then(|sealed| api.part::<UploadBoard>().vault.decrypt(&sealed)?.0.remove(SECRET));
+    let secret = export.secret.and_then(|sealed| api.part::<OutletAccess>().unseal(&sealed));
     Ok(secret.map(|secret| ClearedBucket { target, secret, lineage }).ok_or("SECRET_UNREADABLE"))
 }
 
 /// Writes nothing on other nodes than the leader, without a bucket, or during a pause.
 pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
-    let UploadRun { streak, succeeded_ms, .. } = api.part::<UploadBoard>().run.lock().clone();
-    if streak.is_some() || succeeded_ms.is_some() {
+    let (is_retrying, succeeded_ms) = with_run(api, |run| (run.health.is_retrying(), run.succeeded_ms));
+    if is_retrying || succeeded_ms.is_some() {
         let help = "1 if the last attempt to upload the Parquet files has failed.";
-        page.gauge("agora_report_export_failing", help, u64::from(streak.is_some()));
+        page.gauge("agora_report_export_failing", help, u64::from(is_retrying));
     }
     if let Some(ms) = succeeded_ms {
         let help = "The last time at which the bucket had all Parquet files that were due.";
         page.gauge("agora_report_export_success_timestamp_seconds", help, ms.unsigned_abs() / 1_000);
     }
-}
-
-/// Lets this node answer [`ask_leader`].
-pub fn serve(api: &ApiState) {
-    let run = Arc::clone(&api.part::<UploadBoard>().run);
-    api.shop.serve_as_leader(SERVICE, Arc::new(move |_: &[u8], _: i64| serde_json::to_vec(&*run.lock()).ok()));
-}
-
-pub async fn ask_leader(api: &ApiState) -> Option<UploadRun> {
-    serde_json::from_slice(&api.shop.ask_leader(SERVICE, &[], Instant::now() + ASK_TIMEOUT).await.ok()?).ok()
 }

@@ -9,6 +9,7 @@ use agora_api_base::{
         replace::{self, ReplacedView},
         without_faults,
     },
+    outlets::{self, LastOutletError, OutletAccess, seal_given_secret},
     paused::PausedWork,
     request::{
         check::Check,
@@ -20,9 +21,7 @@ use agora_api_base::{
         typed::Json,
     },
 };
-use agora_connectors::OutletFault;
 use agora_domain::{
-    ErrorText,
     document::{DocumentBody, DocumentOperation},
     people::{Permission, Role},
     time::Timestamp,
@@ -34,7 +33,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::{
-    board::{MANAGER_NEEDS, STATES, UploadBoard, ask_leader, clearance, lineage},
+    board::{MANAGER_NEEDS, SERVICE, STATES, UploadRun, clearance},
     report_export::ReportExport,
 };
 
@@ -89,30 +88,22 @@ struct ReportExportProgress {
     uploaded_files: u64,
     /// The time of the last of them.
     last_upload_at: Option<Timestamp>,
-    /// Why the last failed attempt has failed, and what to do. It remains after a success.
-    last_error: Option<String>,
-    /// The kind of that failure.
-    last_error_code: Option<OutletFault>,
-    /// The time of that attempt.
-    last_error_at: Option<Timestamp>,
+    #[serde(flatten)]
+    error: LastOutletError,
 }
 
 async fn read(call: Call) -> ApiResult<Json<ReportExportView>> {
     let (rows, id) = (call.view(Reading::One).await?, ReportExport::KIND.only_id());
     let stopped = clearance(&call.api, &rows, rows.content(id)?.unwrap_or_default())?.err();
-    let run = if stopped.is_none() { ask_leader(&call.api).await } else { None };
-    let running = run.as_ref().map(|run| if run.streak.is_some() { "RETRYING" } else { "RUNNING" });
+    let run = if stopped.is_none() { outlets::progress::<UploadRun>(&call.api, SERVICE).await } else { None };
+    let running = run.as_ref().map(|run| if run.health.is_retrying() { "RETRYING" } else { "RUNNING" });
     let run = run.unwrap_or_default();
-    let (error, last_error_at) = run.last_error.unzip();
-    let (last_error_code, last_error) = error.map(|error| (error.code, error.message)).unzip();
     let progress = ReportExportProgress {
         state: stopped.or(running).unwrap_or("UNKNOWN"),
         uploaded_until: run.uploaded_until,
         uploaded_files: run.uploaded_files,
         last_upload_at: run.last_upload_at,
-        last_error,
-        last_error_code,
-        last_error_at,
+        error: run.health.into_last_error(),
     };
     replace::stored(&rows, id, Some(ReportExportReading { progress }))
 }
@@ -130,20 +121,8 @@ async fn put(
     if let Value::Object(fields) = &mut write.given {
         fields.retain(|name, _| !IGNORED.contains(&name.as_str()));
     }
-    // The secret is encrypted first, so that the request's fingerprint does not depend on clear text.
-    if let Some(Value::String(secret)) = write.given.get_mut("secret") {
-        let mut check = Check::default();
-        if secret.trim().is_empty() {
-            check.wrong("/secret", "INVALID", "must not be blank");
-        } else if secret.len() > SECRET_BYTES_MAX {
-            check.wrong(
-                "/secret",
-                "INVALID",
-                ErrorText::new("must have at most {max} characters").with("max", SECRET_BYTES_MAX),
-            );
-        }
-        *secret = check.done(Some(call.api.part::<UploadBoard>().seal(secret)))?;
-    }
+    seal_given_secret(&call.api, &mut write.given, SECRET_BYTES_MAX)?;
+
     let command = |write: &RuleWrite| write.replace_with(&replacement(&call, write)?);
     replace::written(&write.submit(&call, command).await?, None)
 }
@@ -153,13 +132,14 @@ fn replacement(call: &Call, write: &RuleWrite) -> ApiResult<ReportExport> {
     let ReportExport { s3, paused, secret, .. } = write.content(&FORM)?;
     let stored = serde_json::from_value::<Option<ReportExport>>(write.stored_content::<ReportExport>()?);
     let (before, mut check) = (stored.map_err(Problem::storage)?.unwrap_or_default(), Check::default());
-    let (own, is_owner) = (lineage(&call.api), call.caller.permissions.include(Role::Owner.permissions()));
+    let own = call.api.lineage().map(|lineage| Trace(lineage).to_string());
+    let is_owner = call.caller.permissions.include(Role::Owner.permissions());
     let restored = before.lineage.filter(|earlier| Some(earlier) != own.as_ref());
     let Some(s3) = s3 else {
         // Otherwise anybody could resume by removing the bucket and adding it again.
         return Ok(ReportExport { lineage: restored.filter(|_| !is_owner), ..ReportExport::default() });
     };
-    if let Err(message) = BucketWriter::new(&s3, "unused", &call.api.part::<UploadBoard>().client) {
+    if let Err(message) = BucketWriter::new(&s3, "unused", &call.api.part::<OutletAccess>().client) {
         check.wrong("/s3/endpoint", "INVALID", message);
     }
     // Otherwise a client could have requests to its own server signed with the secret.

@@ -4,14 +4,12 @@
 //! hour of its import. No later entry belongs in a file, and the feed alone decides where files begin.
 //! So every leader writes the same files under the same names, and no row is in two of them.
 
-use std::{ops::RangeInclusive, time::Duration};
+use std::{collections::BTreeSet, ops::RangeInclusive, sync::Arc, time::Duration};
 
-use agora_actors::{Job, ReadView};
+use agora_actors::{BoxFuture, ReadView};
 use agora_api_base::{
-    documents::{
-        json_text,
-        own_writes::{accepted, write_once},
-    },
+    documents::own_writes::accepted,
+    outlets::{self, Outlet, OutletAccess, OutletWorker, log_time_ms, stored_cursor},
     response::{
         problem::{ApiResult, Problem},
         time::ShopZone,
@@ -20,18 +18,18 @@ use agora_api_base::{
 };
 use agora_connectors::{OutletError, OutletFault};
 use agora_domain::{
-    Command, Uid,
+    Document, Uid,
     bucket::BucketTarget,
-    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    document::{DocumentBody, DocumentRequest},
     feed_cursor::FeedCursor,
-    time::{MINUTE_MS, Timestamp},
+    time::Timestamp,
 };
 use agora_facts::{FactError, FactSeries, write_categories, write_products};
 use agora_media::bucket::BucketWriter;
-use tokio::time::{Instant, sleep};
+use tokio::time::sleep;
 
 use super::{
-    board::{self, ClearedBucket, UploadBoard, UploadRun, clearance},
+    board::{ClearedBucket, SERVICE, UploadBoard, UploadRun, clearance, with_run},
     download::CatalogueWriter,
     report_export::{ReportExport, ReportExportAction},
 };
@@ -46,96 +44,80 @@ const SETTLING_MS: i64 = 60_000;
 const ENTRIES_MAX: u64 = 10_000;
 /// Maximum number of hours, or parts of them, after which the job checks again that it may upload.
 const PARTS_MAX: usize = 100;
-/// Maximum time that the job waits for the facts, and for the write of its cursor.
+/// Maximum time that the job waits for the facts.
 const PATIENCE: Duration = Duration::from_secs(10);
-/// The pause after a failure doubles from the first to the second.
-const PAUSE_MS_MIN: i64 = 250;
-const PAUSE_MS_MAX: i64 = 60_000;
-/// Time without a success after which staff are notified.
-const NOTICE_MS: i64 = 15 * MINUTE_MS;
 
 const SERIES: [(&str, FactSeries); 2] = [("facts", FactSeries::Sales), ("steps", FactSeries::Steps)];
 const CATALOGUE: [(&str, CatalogueWriter); 2] = [("products", write_products), ("categories", write_categories)];
 
 pub fn start(api: &ApiState) {
-    board::serve(api);
-    let state = api.clone();
-    api.shop.start_job("report-export", move |job| {
-        let api = state.clone();
-        async move { run(&api, &job).await.map_err(|problem| problem.detail.to_string()) }
-    });
+    outlets::start(api, SERVICE, &ReportExport::KIND, api.part::<Arc<UploadBoard>>().clone());
 }
 
-/// Empties the board when the job ends, so that a former leader has no metrics.
-struct UploadLease<'a>(&'a UploadBoard);
+/// The worker stores its cursor itself, after each file.
+impl Outlet for UploadBoard {
+    fn load(&self, api: &ApiState, _: &ReadView, _: &Document) -> ApiResult<Box<dyn OutletWorker>> {
+        self.0.lock().get_or_insert_default();
+        Ok(Box::new(UploadWorker(api.clone())))
+    }
 
-impl Drop for UploadLease<'_> {
-    fn drop(&mut self) {
-        *self.0.run.lock() = UploadRun::default();
+    fn retain(&self, ids: &BTreeSet<Uid>) {
+        self.0.lock().take_if(|_| ids.is_empty());
+    }
+
+    fn answer(&self, _: &[u8], _: i64) -> Option<Vec<u8>> {
+        serde_json::to_vec(&self.0.lock().clone().unwrap_or_default()).ok()
     }
 }
 
-/// Begins again whenever the settings change.
-async fn run(api: &ApiState, job: &Job) -> ApiResult<()> {
-    let board = api.part::<UploadBoard>();
-    let _lease = UploadLease(board);
-    let (mut changes, mut known) = (api.shop.watch_document(ReportExport::KIND.only_id()), ReportExport::default());
-    loop {
-        let export = stored_export(&local_rows(api)?)?;
-        let is_reported = export.failing_since.is_some();
-        // The job's own notices keep its counts.
-        let settings = ReportExport { failing_since: None, ..export };
-        if settings != known {
-            *board.run.lock() = UploadRun::default();
-            known = settings;
-        }
-        tokio::select! {
-            biased;
-            () = changes.changed() => {}
-            () = follow(api, job, is_reported) => {}
-        }
+struct UploadWorker(ApiState);
+
+impl OutletWorker for UploadWorker {
+    fn deliver<'a>(&'a mut self, document: &'a Document) -> BoxFuture<'a, ApiResult<DocumentRequest>> {
+        Box::pin(async move {
+            let mut settings: ReportExport = document.read()?;
+            let is_reported = settings.failing_since.take().is_some();
+            with_run(&self.0, |run| {
+                if run.settings != settings {
+                    *run = UploadRun { settings, ..UploadRun::default() };
+                }
+            });
+            Ok(DocumentRequest::perform::<ReportExport>(document.id, &follow(&self.0, is_reported).await))
+        })
     }
 }
 
-/// `is_reported` says whether the document has `failing_since`.
-async fn follow(api: &ApiState, job: &Job, is_reported: bool) {
-    let run = &api.part::<UploadBoard>().run;
+/// Uploads until staff need a notice. `is_reported` says whether the document has `failing_since`.
+async fn follow(api: &ApiState, is_reported: bool) -> ReportExportAction {
     loop {
-        let until_ms = hour_of(job.log_time_ms() - SETTLING_MS);
+        let until_ms = hour_of(log_time_ms(api) - SETTLING_MS);
         let result = upload_facts(api, until_ms).await;
-        let (now_ms, next_hour_in_ms) = (api.shop.wall_ms(), until_ms + HOUR_MS + SETTLING_MS - job.log_time_ms());
-        let (mut pause_ms, notice) = match result {
+        let next_hour_in_ms = until_ms + HOUR_MS + SETTLING_MS - log_time_ms(api);
+        let next_hour_in = Duration::from_millis(next_hour_in_ms.max(0).unsigned_abs());
+
+        let pause = match result {
             Ok(is_done) => {
-                run.lock().streak = None;
-                (if is_done { next_hour_in_ms } else { 0 }, is_reported.then_some(ReportExportAction::Recover))
+                with_run(api, |run| run.health.recover());
+                if is_reported {
+                    return ReportExportAction::Recover;
+                }
+                if is_done { next_hour_in } else { Duration::ZERO }
             }
             Err(UploadFailure(error)) => {
-                let (pause_ms, notice) = note_failure(&mut run.lock(), error, now_ms);
-                (pause_ms.min(next_hour_in_ms), notice.filter(|_| !is_reported))
+                if !with_run(api, |run| run.health.is_retrying()) {
+                    let error = error.message.as_str();
+                    tracing::warn!(error, "cannot upload the files of the reports; trying again");
+                }
+                let now_ms = api.shop.wall_ms();
+                let pause = with_run(api, |run| run.health.fail(error, now_ms));
+                if !is_reported && let Some(since) = with_run(api, |run| run.health.failing_since(now_ms)) {
+                    return ReportExportAction::Fail { since };
+                }
+                pause.min(next_hour_in)
             }
         };
-        if let Some(action) = notice {
-            let (id, operation) = (Some(ReportExport::KIND.only_id()), DocumentOperation::Perform(json_text(&action)));
-            let request = DocumentRequest { kind: ReportExport::KIND.number, id, if_version: None, operation };
-            if store(api, request).await.is_err() {
-                pause_ms = pause_ms.min(PAUSE_MS_MAX);
-            }
-        }
-        sleep(Duration::from_millis(pause_ms.max(0).unsigned_abs())).await;
+        sleep(pause).await;
     }
-}
-
-/// Returns the pause before the next attempt, and the notice if the failures have lasted long enough.
-fn note_failure(run: &mut UploadRun, error: OutletError, now_ms: i64) -> (i64, Option<ReportExportAction>) {
-    let (count, since_ms) = run.streak.unwrap_or((0, now_ms));
-    if count == 0 {
-        let error = error.message.as_str();
-        tracing::warn!(error, "cannot upload the files of the reports; trying again");
-    }
-    run.streak = Some((count.saturating_add(1), since_ms));
-    run.last_error = Some((error, Timestamp::clamped(now_ms)));
-    let notice = ReportExportAction::Fail { since: Timestamp::clamped(since_ms) };
-    ((PAUSE_MS_MIN << count.min(16)).min(PAUSE_MS_MAX), (now_ms - since_ms >= NOTICE_MS).then_some(notice))
 }
 
 fn hour_of(time_ms: i64) -> i64 {
@@ -163,22 +145,13 @@ fn stored_export(rows: &ReadView) -> ApiResult<ReportExport> {
     Ok(rows.content::<ReportExport>(ReportExport::KIND.only_id())?.unwrap_or_default())
 }
 
-fn stored_position(rows: &ReadView, consumer: &str) -> ApiResult<u64> {
-    Ok(rows.content::<FeedCursor>(FeedCursor::id_of(consumer))?.map_or(0, |cursor| cursor.after))
-}
-
-async fn store(api: &ApiState, request: DocumentRequest) -> ApiResult<()> {
-    accepted(api.shop.submit(write_once(api, Command::Document(request)), Instant::now() + PATIENCE).await?)?;
-    Ok(())
-}
-
 /// Uploads the hours that begin before `until_ms`, and the catalogue once a day. Returns false if some are left.
 ///
 /// # Errors
 /// The facts cannot be read, the bucket fails, or the shop has stopped the uploads. The next call continues
 /// after the last stored cursor.
 pub async fn upload_facts(api: &ApiState, until_ms: i64) -> Result<bool, UploadFailure> {
-    let (board, rows) = (api.part::<UploadBoard>(), local_rows(api)?);
+    let rows = local_rows(api)?;
     let export = stored_export(&rows)?;
     if export.s3.is_none() || export.paused {
         return Ok(true);
@@ -192,30 +165,31 @@ pub async fn upload_facts(api: &ApiState, until_ms: i64) -> Result<bool, UploadF
     // Each folder has its own cursor, so a new one receives the whole history.
     let consumer =
         format!("report-export:{}", Uid::hash_of(format!("{endpoint} {bucket} {prefix}{lineage}").as_bytes()));
-    let stored = stored_position(&rows, &consumer)?;
+    let stored = stored_cursor(&rows, &consumer)?.unwrap_or(0);
     drop(rows);
-    let writer = BucketWriter::new(&target, &secret, &board.client)
+    let writer = BucketWriter::new(&target, &secret, &api.part::<OutletAccess>().client)
         .map_err(|refusal| UploadFailure(OutletFault::BadAddress.error(refusal)))?;
     let folder = UploadFolder { api, writer, lineage };
 
-    let (of, checked) = board.run.lock().checked.clone();
+    let (of, checked) = with_run(api, |run| run.checked.clone());
     let mut after = if of == consumer { stored.max(checked) } else { stored };
     for _ in 0..PARTS_MAX {
         let next = next_part(&local_rows(api)?, after)?.filter(|(hour_ms, _)| *hour_ms < until_ms);
         let complete_ms = next.as_ref().map_or(until_ms, |(hour_ms, _)| *hour_ms);
-        board.run.lock().uploaded_until = Some(Timestamp::clamped(complete_ms));
+        with_run(api, |run| run.uploaded_until = Some(Timestamp::clamped(complete_ms)));
         let Some((hour_ms, indexes)) = next else {
             // The catalogue is last, so that its failure delays no facts.
             folder.upload_catalogue(until_ms.div_euclid(DAY_MS)).await?;
-            board.run.lock().succeeded_ms = Some(api.shop.wall_ms());
+            with_run(api, |run| run.succeeded_ms = Some(api.shop.wall_ms()));
             return Ok(true);
         };
         after = *indexes.end();
         // The cursor is an event too. If an hour without rows stored it, an idle shop would write every hour.
         if folder.upload_part(hour_ms, indexes).await? {
-            store(api, FeedCursor::new(consumer.clone(), after).put(None)).await?;
+            let cursor = FeedCursor::new(consumer.clone(), after).put(None);
+            accepted(outlets::submit(api, cursor.into()).await?)?;
         }
-        board.run.lock().checked = (consumer.clone(), after);
+        with_run(api, |run| run.checked = (consumer.clone(), after));
     }
     Ok(false)
 }
@@ -249,16 +223,16 @@ impl UploadFolder<'_> {
 
     async fn put(&self, name: &str, bytes: Vec<u8>) -> Result<(), UploadFailure> {
         self.writer.put(&format!("{}/{name}.parquet", self.lineage), bytes).await.map_err(UploadFailure)?;
-        let mut run = self.api.part::<UploadBoard>().run.lock();
-        run.uploaded_files += 1;
-        run.last_upload_at = Some(Timestamp::clamped(self.api.shop.wall_ms()));
+        with_run(self.api, |run| {
+            run.uploaded_files += 1;
+            run.last_upload_at = Some(Timestamp::clamped(self.api.shop.wall_ms()));
+        });
         Ok(())
     }
 
     /// Replaces the products and the categories if they have changed, unless that was done on this day.
     async fn upload_catalogue(&self, day: i64) -> Result<(), UploadFailure> {
-        let run = &self.api.part::<UploadBoard>().run;
-        let UploadRun { catalogue_day, catalogue_hashes, .. } = run.lock().clone();
+        let UploadRun { catalogue_day, catalogue_hashes, .. } = with_run(self.api, |run| run.clone());
         if catalogue_day == Some(day) {
             return Ok(());
         }
@@ -268,10 +242,10 @@ impl UploadFolder<'_> {
             let hash = Some(Uid::hash_of(&bytes));
             if hash != catalogue_hashes[at] {
                 self.put(&format!("{name}/{name}"), bytes).await?;
-                run.lock().catalogue_hashes[at] = hash;
+                with_run(self.api, |run| run.catalogue_hashes[at] = hash);
             }
         }
-        run.lock().catalogue_day = Some(day);
+        with_run(self.api, |run| run.catalogue_day = Some(day));
         Ok(())
     }
 
@@ -292,20 +266,5 @@ impl UploadFolder<'_> {
             }
         }
         Ok(has_rows)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn pauses_double_and_a_quarter_of_an_hour_of_failures_is_reported() {
-        let mut run = UploadRun::default();
-        let mut fail = |now_ms: i64| note_failure(&mut run, OutletFault::Denied.error("denied"), now_ms);
-        let notice = ReportExportAction::Fail { since: Timestamp::clamped(7) };
-        assert_eq!(fail(7), (250, None));
-        assert_eq!(fail(NOTICE_MS + 6), (500, None));
-        assert_eq!(fail(NOTICE_MS + 7), (1_000, Some(notice)));
     }
 }

@@ -3,8 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use agora_api_base::response::{problem::ApiResult, text::Text, time::Time};
-use agora_domain::Currency;
-use agora_domain::ErrorText;
+use agora_domain::{Currency, ErrorText};
 use agora_facts::FactSums;
 use schemars::JsonSchema;
 use serde::Serialize;

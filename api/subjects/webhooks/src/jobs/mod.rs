@@ -1,6 +1,4 @@
-//! The leader's job: it runs a worker for each webhook, and stores the progress of all of them.
-//!
-//! A lane does not fit, because it commits a transaction for each call.
+//! Webhooks as an outlet: each has a schedule, and the changes of all schedules are stored together.
 
 mod rows;
 mod worker;
@@ -8,109 +6,68 @@ mod worker;
 use std::{
     collections::BTreeSet,
     sync::{Arc, atomic::Ordering},
-    time::Duration,
 };
 
+use agora_actors::{BoxFuture, ReadView};
 use agora_api_base::{
     kinds::{ParkedStatus, Webhook, WebhookAction},
+    outlets::{self, Outlet, OutletWorker},
     response::problem::ApiResult,
     state::ApiState,
 };
 use agora_domain::{
-    Uid,
-    document::{DocumentId, ListKey},
+    Document, Uid,
+    document::{DocumentBody, DocumentId, DocumentRequest},
     id::PrefixedId,
 };
 use parking_lot::Mutex;
-use tokio::{
-    sync::Notify,
-    task::JoinSet,
-    time::{Instant, sleep},
-};
+use tokio::sync::Notify;
 
-pub use self::rows::{perform, remove_cursors_of_deleted, stored_previous_index, write};
-use crate::board::{self, RunningWebhooks, SharedSchedule, WebhookBoard};
-
-/// Interval between checks for webhooks that were created through other nodes.
-pub const LIST_INTERVAL: Duration = Duration::from_secs(1);
-/// Minimum interval between writes of the progress, unless a request waits for one.
-pub const STORE_INTERVAL: Duration = Duration::from_secs(5);
-/// Maximum number of workers. Concurrent requests can exceed the shop's limit by a few.
-pub const WORKERS_MAX: usize = 200;
+pub use self::rows::stored_previous_index;
+use self::worker::WebhookWorker;
+use crate::board::{BoardQuery, SERVICE, SharedSchedule, WebhookBoard};
 
 pub fn start(api: &ApiState) {
-    board::serve(api);
-    let shared = api.clone();
-    api.shop.start_job("webhooks", move |_| {
-        let api = shared.clone();
-        async move { run(&api).await.map_err(|problem| problem.detail.to_string()) }
-    });
+    outlets::start(api, SERVICE, &Webhook::KIND, WebhookBoard::of(api).clone());
 }
 
-/// Empties the board when the job ends, because the next one begins from the rows.
-struct BoardLease<'a>(&'a RunningWebhooks);
+impl Outlet for WebhookBoard {
+    fn load(&self, api: &ApiState, view: &ReadView, document: &Document) -> ApiResult<Box<dyn OutletWorker>> {
+        let schedule = rows::load(api, view, document.id, &document.read()?)?;
+        let shared = Arc::new(SharedSchedule { schedule: Mutex::new(schedule), changed: Notify::new() });
+        self.schedules.lock().insert(document.id, Arc::clone(&shared));
+        Ok(Box::new(WebhookWorker::new(api, document.id, shared)))
+    }
 
-impl Drop for BoardLease<'_> {
-    fn drop(&mut self) {
-        self.0.schedules.lock().clear();
-        self.0.attempts.lock().clear();
+    fn retain(&self, ids: &BTreeSet<Uid>) {
+        self.schedules.lock().retain(|id, _| ids.contains(id));
+        self.attempts.lock().retain(|id, _| ids.contains(id));
+    }
+
+    fn answer(&self, query: &[u8], now_ms: i64) -> Option<Vec<u8>> {
+        let (webhook, query): (DocumentId<Webhook>, BoardQuery) = serde_json::from_slice(query).ok()?;
+        serde_json::to_vec(&self.reply(webhook.uid(), query, now_ms)).ok()
+    }
+
+    /// The schedule would wait for calls that were aborted with the worker.
+    fn discard(&self, id: Uid) {
+        self.schedules.lock().remove(&id);
+    }
+
+    fn store<'a>(&'a self, api: &'a ApiState) -> BoxFuture<'a, ApiResult<()>> {
+        Box::pin(store(api, self))
+    }
+
+    fn store_wanted(&self) -> BoxFuture<'_, ()> {
+        Box::pin(self.store_wanted.notified())
+    }
+
+    fn orphans(&self, view: &ReadView) -> ApiResult<Vec<DocumentRequest>> {
+        rows::orphaned_deliveries(view)
     }
 }
 
-async fn run(api: &ApiState) -> ApiResult<()> {
-    let board = api.part::<WebhookBoard>();
-    let _lease = BoardLease(&board.running);
-    let (mut workers, mut started) = (JoinSet::new(), BTreeSet::new());
-    let (mut stored_at, mut may_have_orphans) = (Instant::now(), true);
-    loop {
-        for id in listed(api)? {
-            if started.insert(id) {
-                let api = api.clone();
-                workers.spawn(async move { (id, work(&api, id).await) });
-            }
-        }
-        let is_wanted = tokio::select! {
-            biased;
-            () = board.running.store_wanted.notified() => true,
-            () = board.created.notified() => false,
-            () = sleep(LIST_INTERVAL) => false,
-        };
-        if !is_wanted && stored_at.elapsed() < STORE_INTERVAL {
-            continue;
-        }
-        // Workers begin again only here, between two writes, so that they load what was stored.
-        while let Some(Ok((id, result))) = workers.try_join_next() {
-            started.remove(&id);
-            board.running.schedules.lock().remove(&id);
-            if let Err(problem) = result {
-                let (webhook, error) = (DocumentId::<Webhook>::from(id), problem.detail);
-                tracing::warn!(%webhook, %error, "the worker of a webhook failed; beginning again");
-            } else {
-                board.running.attempts.lock().remove(&id);
-            }
-            may_have_orphans = true;
-        }
-        store(api, &board.running).await?;
-        may_have_orphans = may_have_orphans && rows::remove_orphans(api).await?;
-        stored_at = Instant::now();
-    }
-}
-
-fn listed(api: &ApiState) -> ApiResult<Vec<Uid>> {
-    let view = api.shop.read_local()?;
-    let ids = view.document_ids::<Webhook>(ListKey::ALL, None, false).take(WORKERS_MAX);
-    Ok(ids.map(|id| id.map(PrefixedId::uid)).collect::<Result<_, _>>()?)
-}
-
-/// Returns when the webhook has been deleted.
-async fn work(api: &ApiState, id: Uid) -> ApiResult<()> {
-    let Some(schedule) = rows::load(api, id)? else { return Ok(()) };
-    let shared = Arc::new(SharedSchedule { schedule: Mutex::new(schedule), changed: Notify::new() });
-    api.part::<WebhookBoard>().running.schedules.lock().insert(id, Arc::clone(&shared));
-    worker::run(api, id, shared).await
-}
-
-async fn store(api: &ApiState, running: &RunningWebhooks) -> ApiResult<()> {
+async fn store(api: &ApiState, running: &WebhookBoard) -> ApiResult<()> {
     let schedules = running.schedules.lock().clone();
     let (mut requests, mut finished) = (Vec::new(), Vec::new());
     for (&id, shared) in &schedules {
@@ -123,12 +80,13 @@ async fn store(api: &ApiState, running: &RunningWebhooks) -> ApiResult<()> {
         finished.extend(changes.finished_replay.map(|number| (id, number)));
         requests.extend(rows::requests(&api.shop.read_local()?, id, changes)?);
     }
-    write(api, requests).await?;
+    outlets::write_groups(api, requests).await?;
     for shared in schedules.values() {
         shared.schedule.lock().note_stored();
     }
     for (id, number) in finished {
-        perform::<Webhook>(api, id, None, &WebhookAction::FinishReplay { number }).await?;
+        let finish = DocumentRequest::perform::<Webhook>(id, &WebhookAction::FinishReplay { number });
+        outlets::submit(api, finish.into()).await?;
         rows::remove_replay_cursors(api, id).await?;
     }
     Ok(())

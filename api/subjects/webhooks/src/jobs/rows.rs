@@ -1,25 +1,19 @@
 //! Loads the schedule of a webhook from the rows, and stores its changes.
 
-use std::time::Duration;
-
-use agora_actors::{ReadView, Written};
+use agora_actors::ReadView;
 use agora_api_base::{
-    documents::{
-        json_text,
-        own_writes::{accepted, write_once},
-    },
     kinds::{ParkedDelivery, ParkedStatus, Webhook, WebhookReplay},
+    outlets::{stored_cursor, write_groups},
     response::problem::ApiResult,
     state::ApiState,
 };
 use agora_domain::{
-    Change, Command, EventId, Uid,
-    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
+    Change, EventId, Uid,
+    document::{DocumentId, DocumentRequest},
     feed_cursor::FeedCursor,
     id::PrefixedId,
     time::Timestamp,
 };
-use tokio::time::Instant;
 
 use crate::{
     schedule::{DeliverySchedule, EventSource, HISTORY, LIVE, PARKED_MAX, ScheduleChanges},
@@ -30,11 +24,6 @@ use crate::{
 /// [`crate::schedule::SourceMark`], and for a replay its number.
 const LIVE_CURSORS: [&str; 2] = ["", ":previous"];
 const REPLAY_CURSORS: [&str; 3] = [":replay", ":replay:previous", ":replay:number"];
-/// Maximum number of cursors that are checked at once. The webhooks of a shop have up to 250.
-const CURSORS_MAX: usize = 2_000;
-/// Maximum number of groups of documents in a transaction. That many full parked deliveries have 3 MB.
-const GROUPS_MAX: usize = 100;
-const WRITE_TIMEOUT: Duration = Duration::from_secs(30);
 
 pub fn object_of(change: &Change) -> Uid {
     match change {
@@ -51,7 +40,7 @@ fn consumer(webhook: Uid, suffix: &str) -> String {
 }
 
 fn cursor(view: &ReadView, webhook: Uid, suffix: &str) -> ApiResult<Option<u64>> {
-    Ok(view.content::<FeedCursor>(FeedCursor::id_of(&consumer(webhook, suffix)))?.map(|cursor| cursor.after))
+    stored_cursor(view, &consumer(webhook, suffix))
 }
 
 /// Returns the log index of the event that a new leader would send as `previous_id`, or 0.
@@ -69,12 +58,9 @@ fn last_event(view: &ReadView, wanted: &WebhookSubscription, index: Option<u64>)
     }
 }
 
-/// Returns `None` if the webhook does not exist.
-pub fn load(api: &ApiState, id: Uid) -> ApiResult<Option<DeliverySchedule>> {
-    let view = api.shop.read_local()?;
-    let Some(webhook) = view.content::<Webhook>(id)? else { return Ok(None) };
-    let after = cursor(&view, id, LIVE_CURSORS[0])?.unwrap_or(0).max(webhook.start_index);
-    let last = last_event(&view, &WebhookSubscription::new(api, id, &webhook)?, cursor(&view, id, LIVE_CURSORS[1])?)?;
+pub fn load(api: &ApiState, view: &ReadView, id: Uid, webhook: &Webhook) -> ApiResult<DeliverySchedule> {
+    let after = cursor(view, id, LIVE_CURSORS[0])?.unwrap_or(0).max(webhook.start_index);
+    let last = last_event(view, &WebhookSubscription::new(api, id, webhook)?, cursor(view, id, LIVE_CURSORS[1])?)?;
     let live = EventSource::new(after, u64::MAX, last);
     let mut schedule = DeliverySchedule::new(id, live, webhook.failing_since.map(Timestamp::ms));
     for stored in view.document_ids::<ParkedDelivery>(ParkedStatus::Parked.list(id), None, false).take(PARKED_MAX) {
@@ -84,12 +70,12 @@ pub fn load(api: &ApiState, id: Uid) -> ApiResult<Option<DeliverySchedule>> {
             Some(EventId::RESTORE) => HISTORY,
             // Its attempts fail, which must not stop the other deliveries.
             Some(first) if view.has_lost(first.index..=first.index)? => stored,
-            Some(first) => object_of(&item_of(&view, first)?.fact.change),
+            Some(first) => object_of(&item_of(view, first)?.fact.change),
             None => continue,
         };
         schedule.load_parked(stored, object, delivery);
     }
-    Ok(Some(schedule))
+    Ok(schedule)
 }
 
 pub fn load_replay(
@@ -104,20 +90,18 @@ pub fn load_replay(
     Ok(EventSource::new(after, replay.to_index, last_event(view, wanted, previous)?))
 }
 
-fn request<T: DocumentBody>(id: Uid, operation: DocumentOperation) -> DocumentRequest {
-    DocumentRequest { kind: T::KIND.number, id: Some(id), if_version: None, operation }
-}
-
 /// Returns the requests that store the changes of a schedule. The cursors come last.
 pub fn requests(view: &ReadView, webhook: Uid, changes: ScheduleChanges) -> ApiResult<Vec<Vec<DocumentRequest>>> {
     let mut groups = Vec::new();
     for (id, delivery) in changes.deliveries {
-        let operation = match delivery {
-            Some(delivery) => DocumentOperation::Put(json_text(&delivery)),
-            None if view.document::<ParkedDelivery>(id.into())?.is_some() => DocumentOperation::Remove,
+        let request = match delivery {
+            Some(delivery) => DocumentRequest::put(id, &delivery),
+            None if view.document::<ParkedDelivery>(id.into())?.is_some() => {
+                DocumentRequest::remove::<ParkedDelivery>(id)
+            }
             None => continue,
         };
-        groups.push(vec![request::<ParkedDelivery>(id, operation)]);
+        groups.push(vec![request]);
     }
     for (number, mark) in changes.marks {
         let suffixes: &[&str] = if number == LIVE { &LIVE_CURSORS } else { &REPLAY_CURSORS };
@@ -128,74 +112,19 @@ pub fn requests(view: &ReadView, webhook: Uid, changes: ScheduleChanges) -> ApiR
     Ok(groups)
 }
 
-async fn submit(api: &ApiState, command: Command) -> ApiResult<Written> {
-    Ok(api.shop.submit(write_once(api, command), Instant::now() + WRITE_TIMEOUT).await?)
-}
-
-/// Writes groups of documents in their order, in as few transactions as possible. None is divided.
-pub async fn write(api: &ApiState, groups: Vec<Vec<DocumentRequest>>) -> ApiResult<()> {
-    for groups in groups.chunks(GROUPS_MAX) {
-        accepted(submit(api, Command::Documents(groups.concat())).await?)?;
-    }
-    Ok(())
-}
-
-/// Performs an action, unless the document has been deleted or no longer has `if_version`.
-pub async fn perform<T: DocumentBody>(
-    api: &ApiState,
-    id: Uid,
-    if_version: Option<u64>,
-    action: &T::Action,
-) -> ApiResult<()> {
-    let request = DocumentRequest { if_version, ..request::<T>(id, DocumentOperation::Perform(json_text(action))) };
-    submit(api, Command::Document(request)).await.map(drop)
-}
-
 pub async fn remove_replay_cursors(api: &ApiState, webhook: Uid) -> ApiResult<()> {
     let mut removals = Vec::new();
     for suffix in REPLAY_CURSORS {
         if cursor(&api.shop.read_local()?, webhook, suffix)?.is_some() {
             let id = FeedCursor::id_of(&consumer(webhook, suffix));
-            removals.push(vec![request::<FeedCursor>(id, DocumentOperation::Remove)]);
+            removals.push(vec![DocumentRequest::remove::<FeedCursor>(id)]);
         }
     }
-    write(api, removals).await
+    write_groups(api, removals).await
 }
 
-/// Removes some cursors and parked deliveries of deleted webhooks, and returns whether there were any.
-/// Dead deliveries expire by themselves.
-pub async fn remove_orphans(api: &ApiState) -> ApiResult<bool> {
-    let cursors = orphaned_cursors::<Webhook>(&api.shop.read_local()?)?;
-    let deliveries = orphaned_deliveries(&api.shop.read_local()?)?;
-    let mut removals = Vec::new();
-    removals.extend(cursors.into_iter().map(|id| vec![request::<FeedCursor>(id, DocumentOperation::Remove)]));
-    removals.extend(deliveries.into_iter().map(|id| vec![request::<ParkedDelivery>(id, DocumentOperation::Remove)]));
-    let has_found = !removals.is_empty();
-    write(api, removals).await?;
-    Ok(has_found)
-}
-
-pub async fn remove_cursors_of_deleted<T: DocumentBody>(api: &ApiState) -> ApiResult<()> {
-    let cursors = orphaned_cursors::<T>(&api.shop.read_local()?)?;
-    write(api, cursors.into_iter().map(|id| vec![request::<FeedCursor>(id, DocumentOperation::Remove)]).collect()).await
-}
-
-fn orphaned_cursors<T: DocumentBody>(view: &ReadView) -> ApiResult<Vec<Uid>> {
-    let mut orphans = Vec::new();
-    for id in view.document_ids::<FeedCursor>(ListKey::ALL, None, false).take(CURSORS_MAX) {
-        let id = id?.uid();
-        if let Some(cursor) = view.content::<FeedCursor>(id)?
-            && let Some(Ok(owner)) = cursor.consumer.split(':').next().map(DocumentId::<T>::parse_prefixed)
-            && view.document(owner)?.is_none()
-        {
-            orphans.push(id);
-        }
-    }
-    Ok(orphans)
-}
-
-/// Reads one delivery of each webhook, until it finds a deleted one.
-fn orphaned_deliveries(view: &ReadView) -> ApiResult<Vec<Uid>> {
+/// Reads one delivery of each webhook, until it finds a deleted one. Dead deliveries expire by themselves.
+pub fn orphaned_deliveries(view: &ReadView) -> ApiResult<Vec<DocumentRequest>> {
     let list = |webhook: u128| ParkedStatus::Parked.list(Uid(webhook));
     let mut from = 0;
     while let Some(first) = view.document_ids_between::<ParkedDelivery>(list(from), list(u128::MAX)).next() {
@@ -203,7 +132,8 @@ fn orphaned_deliveries(view: &ReadView) -> ApiResult<Vec<Uid>> {
         let webhook = delivery.webhook_id.uid().0;
         if view.document(delivery.webhook_id)?.is_none() {
             let ids = view.document_ids_between::<ParkedDelivery>(list(webhook), list(webhook + 1));
-            return Ok(ids.take(PARKED_MAX).collect::<Result<_, _>>()?);
+            let removals = ids.take(PARKED_MAX).map(|id| id.map(DocumentRequest::remove::<ParkedDelivery>));
+            return Ok(removals.collect::<Result<_, _>>()?);
         }
         from = webhook + 1;
     }

@@ -4,12 +4,14 @@
 
 use std::{future::pending, sync::Arc, time::Duration};
 
+use agora_actors::BoxFuture;
 use agora_api_base::{
     kinds::{WaitingEvent, Webhook, WebhookAction, WebhookStatus},
+    outlets::{OutletWorker, log_time_ms},
     response::problem::ApiResult,
     state::ApiState,
 };
-use agora_domain::{Uid, time::Timestamp};
+use agora_domain::{Document, Uid, document::DocumentRequest, time::Timestamp};
 use tokio::{
     task::{JoinSet, yield_now},
     time::sleep,
@@ -17,7 +19,7 @@ use tokio::{
 
 use super::rows;
 use crate::{
-    board::{SharedSchedule, WebhookBoard, log_time_ms},
+    board::{SharedSchedule, WebhookBoard},
     schedule::{READ_EVENTS_MAX, ReceiverHealth, SendResult},
     sender::{WebhookSender, allowed_calls},
     subscription::id_of,
@@ -26,8 +28,8 @@ use crate::{
 /// Interval between checks of what changes with time alone: the expiry of a key, and the health.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(30);
 
-struct WebhookWorker<'a> {
-    api: &'a ApiState,
+pub struct WebhookWorker {
+    api: ApiState,
     id: Uid,
     shared: Arc<SharedSchedule>,
     calls: JoinSet<()>,
@@ -38,34 +40,38 @@ struct WebhookWorker<'a> {
     has_announced: bool,
 }
 
-/// Returns when the webhook has been deleted.
-pub async fn run(api: &ApiState, id: Uid, shared: Arc<SharedSchedule>) -> ApiResult<()> {
-    let calls = JoinSet::new();
-    let mut worker = WebhookWorker { api, id, shared, calls, target: None, replay: None, has_announced: false };
-    let mut changes = api.shop.watch_document(id);
-    loop {
-        let Some(document) = api.shop.read_local()?.document::<Webhook>(id.into())? else { return Ok(()) };
-        let webhook: Webhook = document.read()?;
-        let manager = webhook.managed_by.split_once('_').and_then(|(_, id)| id.parse::<Uid>().ok());
-        let mut manager_changes = api.shop.watch_document(manager.unwrap_or(id));
-        let action = tokio::select! {
-            biased;
-            () = changes.changed() => continue,
-            () = manager_changes.changed() => continue,
-            () = sleep(REFRESH_INTERVAL) => continue,
-            action = worker.deliver(&webhook, document.version) => action?,
-        };
-        if matches!(action, WebhookAction::Disable(_)) {
-            // A person may resume it before it is read again.
-            worker.target = Some((webhook.url, WebhookStatus::Disabled));
-        }
-        rows::perform::<Webhook>(api, id, Some(document.version), &action).await?;
+impl OutletWorker for WebhookWorker {
+    fn deliver<'a>(&'a mut self, document: &'a Document) -> BoxFuture<'a, ApiResult<DocumentRequest>> {
+        Box::pin(async move {
+            let webhook: Webhook = document.read()?;
+            let manager = webhook.managed_by.split_once('_').and_then(|(_, id)| id.parse::<Uid>().ok());
+            let api = self.api.clone();
+            let mut manager_changes = api.shop.watch_document(manager.unwrap_or(self.id));
+            let action = loop {
+                tokio::select! {
+                    biased;
+                    () = manager_changes.changed() => {}
+                    () = sleep(REFRESH_INTERVAL) => {}
+                    action = self.send(&webhook, document.version) => break action?,
+                }
+            };
+
+            if matches!(action, WebhookAction::Disable(_)) {
+                // A person may resume it before it is read again.
+                self.target = Some((webhook.url, WebhookStatus::Disabled));
+            }
+            Ok(DocumentRequest::perform::<Webhook>(self.id, &action))
+        })
     }
 }
 
-impl WebhookWorker<'_> {
+impl WebhookWorker {
+    pub fn new(api: &ApiState, id: Uid, shared: Arc<SharedSchedule>) -> Self {
+        Self { api: api.clone(), id, shared, calls: JoinSet::new(), target: None, replay: None, has_announced: false }
+    }
+
     /// Sends events until the webhook's document has to change. Dropping the future loses nothing.
-    async fn deliver(&mut self, webhook: &Webhook, version: u64) -> ApiResult<WebhookAction> {
+    async fn send(&mut self, webhook: &Webhook, version: u64) -> ApiResult<WebhookAction> {
         let target = (webhook.url.clone(), webhook.status);
         if self.target.replace(target.clone()).is_some_and(|before| before != target) {
             self.shared.schedule.lock().retry_now();
@@ -73,7 +79,7 @@ impl WebhookWorker<'_> {
         if webhook.status != WebhookStatus::Active {
             return pending().await;
         }
-        let sender = match WebhookSender::new(self.api, &self.api.shop.read_local()?, self.id, webhook)? {
+        let sender = match WebhookSender::new(&self.api, &self.api.shop.read_local()?, self.id, webhook)? {
             Ok(sender) => Arc::new(sender),
             Err(fault) => return Ok(WebhookAction::Disable(fault)),
         };
@@ -82,7 +88,7 @@ impl WebhookWorker<'_> {
         loop {
             let head = *applied.borrow_and_update();
             let has_read = self.read(&sender, version, head)?;
-            let now = log_time_ms(self.api);
+            let now = log_time_ms(&self.api);
             if let Some(action) = self.report(webhook, now) {
                 return Ok(action);
             }
@@ -178,6 +184,6 @@ async fn call(
     if result == SendResult::Accepted {
         shared.schedule.lock().allow_calls(allowed_calls(&attempt));
     }
-    api.part::<WebhookBoard>().running.record(id, attempt);
+    WebhookBoard::of(api).record(id, attempt);
     Ok(result)
 }

@@ -4,30 +4,22 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use agora_actors::ReadView;
 use agora_api_base::{
-    config::ApiConfig,
     kinds::{Sink, WebhookStatus},
-    parts::Part,
+    outlets::{self, LastOutletError, OutletHealth, stored_cursor},
     prometheus::MetricsPage,
     response::problem::ApiResult,
     state::ApiState,
 };
-use agora_connectors::{OutletError, OutletFault};
-use agora_domain::{Uid, document::DocumentId, feed_cursor::FeedCursor, id::PrefixedId, time::Timestamp};
+use agora_connectors::OutletError;
+use agora_domain::{Uid, document::DocumentId, id::PrefixedId, time::Timestamp};
 use parking_lot::Mutex;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use tokio::{sync::Notify, time::Instant};
+use tokio::sync::Notify;
 
 use crate::{schedule::READ_EVENTS_MAX, subscription::WebhookSubscription};
 
-const SERVICE: &str = "sinks";
-/// Maximum time for which a read waits for the leader.
-const ASK_TIMEOUT: Duration = Duration::from_secs(2);
-/// The pause after a failure doubles from the first to the second.
-const PAUSE_MS_MIN: u64 = 250;
-const PAUSE_MS_MAX: u64 = 60_000;
-/// Time without a success after which staff are notified.
-const NOTICE_MS: i64 = 15 * 60 * 1_000;
+pub const SERVICE: &str = "sinks";
 
 /// The work of one sink since this leader has started it.
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -40,23 +32,20 @@ pub struct SinkRun {
     pub shortened_events: u64,
     pub last_sent_at: Option<Timestamp>,
     pub failures: u64,
-    /// Number of failures since the last success, and the time of the first of them.
-    pub streak: Option<(u32, i64)>,
-    pub last_error: Option<(OutletError, Timestamp)>,
+    #[serde(flatten)]
+    pub health: OutletHealth,
 }
 
 impl SinkRun {
     /// Returns the pause before the next attempt.
     pub fn fail(&mut self, error: OutletError, now_ms: i64) -> Duration {
-        let (count, since) = self.streak.unwrap_or((0, now_ms));
-        (self.streak, self.failures) = (Some((count.saturating_add(1), since)), self.failures + 1);
-        self.last_error = Some((error, Timestamp::clamped(now_ms)));
-        Duration::from_millis((PAUSE_MS_MIN << count.min(16)).min(PAUSE_MS_MAX))
+        self.failures += 1;
+        self.health.fail(error, now_ms)
     }
 
-    /// Returns the time of the first failure, if staff should know about it.
-    pub fn failing_since(&self, now_ms: i64) -> Option<Timestamp> {
-        self.streak.filter(|(_, since)| now_ms - since >= NOTICE_MS).map(|(_, since)| Timestamp::clamped(since))
+    pub fn advance(&mut self, after: u64) {
+        self.after = after;
+        self.health.recover();
     }
 }
 
@@ -65,33 +54,20 @@ pub type SinkRuns = BTreeMap<Uid, SinkRun>;
 #[derive(Default)]
 pub struct SinkBoard {
     /// Empty unless this node is the leader.
-    pub runs: Arc<Mutex<SinkRuns>>,
-    /// Tells the job that a sink was created through this node.
-    pub created: Notify,
+    pub runs: Mutex<SinkRuns>,
     /// Tells the job to store the cursors now.
     pub store_wanted: Notify,
 }
 
-impl Part for SinkBoard {
-    fn new(_: &ApiConfig) -> Self {
-        Self::default()
+impl SinkBoard {
+    pub fn of(api: &ApiState) -> &Arc<Self> {
+        api.part()
     }
-}
-
-/// Lets this node answer [`ask_leader`].
-pub fn serve(api: &ApiState) {
-    let runs = Arc::clone(&api.part::<SinkBoard>().runs);
-    let service = move |_: &[u8], _: i64| {
-        let runs = runs.lock().clone().into_iter().map(|(id, run)| (DocumentId::<Sink>::from(id), run));
-        serde_json::to_vec(&Vec::from_iter(runs)).ok()
-    };
-    api.shop.serve_as_leader(SERVICE, Arc::new(service));
 }
 
 /// Returns nothing if the leader does not reply.
 pub async fn ask_leader(api: &ApiState) -> SinkRuns {
-    let reply = api.shop.ask_leader(SERVICE, &[], Instant::now() + ASK_TIMEOUT).await.ok();
-    let runs = reply.and_then(|reply| serde_json::from_slice::<Vec<(DocumentId<Sink>, SinkRun)>>(&reply).ok());
+    let runs = outlets::progress::<Vec<(DocumentId<Sink>, SinkRun)>>(api, SERVICE).await;
     runs.into_iter().flatten().map(|(id, run)| (id.uid(), run)).collect()
 }
 
@@ -101,8 +77,7 @@ pub fn consumer(id: Uid) -> String {
 
 /// Returns the log index after which a new leader would continue.
 pub fn stored_position(view: &ReadView, id: Uid, sink: &Sink) -> ApiResult<u64> {
-    let cursor = view.content::<FeedCursor>(FeedCursor::id_of(&consumer(id)))?;
-    Ok(cursor.map_or(0, |cursor| cursor.after).max(sink.from_index.saturating_sub(1)))
+    Ok(stored_cursor(view, &consumer(id))?.unwrap_or(0).max(sink.from_index.saturating_sub(1)))
 }
 
 pub fn subscription(api: &ApiState, sink: &Sink) -> ApiResult<WebhookSubscription> {
@@ -130,12 +105,8 @@ pub struct SinkProgress {
     shortened_events: u64,
     /// The time of the last delivery.
     last_sent_at: Option<Timestamp>,
-    /// Why the last failed attempt has failed, and what to do. It remains after a success.
-    last_error: Option<String>,
-    /// The kind of that failure.
-    last_error_code: Option<OutletFault>,
-    /// The time of that attempt.
-    last_error_at: Option<Timestamp>,
+    #[serde(flatten)]
+    error: LastOutletError,
 }
 
 impl SinkProgress {
@@ -144,7 +115,7 @@ impl SinkProgress {
         let [running, retrying, stopped, unknown] = STATES;
         let state = match run {
             _ if sink.status != WebhookStatus::Active => stopped,
-            Some(run) if run.streak.is_some() => retrying,
+            Some(run) if run.health.is_retrying() => retrying,
             Some(_) => running,
             None => unknown,
         };
@@ -159,8 +130,6 @@ impl SinkProgress {
             let next = page.items.iter().find(|item| wanted.selects(item)).or(page.items.last().filter(|_| page.more));
             next.map(|item| (item.index, item.time_ms))
         };
-        let (error, last_error_at) = run.last_error.unzip();
-        let (last_error_code, last_error) = error.map(|error| (error.code, error.message)).unzip();
         Ok(Self {
             state,
             delivered_index: after,
@@ -169,19 +138,17 @@ impl SinkProgress {
             sent_events: run.sent_events,
             shortened_events: run.shortened_events,
             last_sent_at: run.last_sent_at,
-            last_error,
-            last_error_code,
-            last_error_at,
+            error: run.health.into_last_error(),
         })
     }
 }
 
 pub fn feed_positions(api: &ApiState) -> Vec<(String, u64)> {
-    api.part::<SinkBoard>().runs.lock().iter().map(|(id, run)| (consumer(*id), run.after)).collect()
+    SinkBoard::of(api).runs.lock().iter().map(|(id, run)| (consumer(*id), run.after)).collect()
 }
 
 pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
-    let runs = api.part::<SinkBoard>().runs.lock().clone();
+    let runs = SinkBoard::of(api).runs.lock().clone();
     let figures = |(id, run): (&Uid, &SinkRun)| {
         let view = api.shop.read_local().ok()?;
         let lag_ms = SinkProgress::of(api, &view, *id, &view.content::<Sink>(*id).ok()??, Some(run)).ok()?.lag_ms;
@@ -207,16 +174,13 @@ pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
 mod tests {
     use super::*;
 
-    /// debezium-examples #35: after an outage, the connector had to be restarted by hand.
     #[test]
-    fn an_outage_of_a_week_is_probed_every_minute_and_reported_after_fifteen_minutes() {
-        let (mut run, mut now_ms) = (SinkRun::default(), 0);
-        while now_ms < 7 * 24 * 3_600_000 {
-            let pause = run.fail(OutletFault::Unreachable.error("down"), now_ms);
-            assert!((Duration::from_millis(250)..=Duration::from_secs(60)).contains(&pause));
-            assert_eq!(run.failing_since(now_ms), (now_ms >= 900_000).then(|| Timestamp::clamped(0)));
-            now_ms += i64::try_from(pause.as_millis()).unwrap();
-        }
-        assert!(run.failures < 10_100);
+    fn a_run_keeps_the_format_that_other_releases_read() {
+        let sent = serde_json::json!({
+            "after": 9, "delivered": 8, "sent_events": 3, "shortened_events": 0, "last_sent_at": null, "failures": 2,
+            "streak": [2, 7], "last_error": [{"code": "DENIED", "message": "no"}, Timestamp::clamped(257)],
+        });
+        let run: SinkRun = serde_json::from_str(&sent.to_string()).unwrap();
+        assert_eq!(serde_json::json!(run), sent);
     }
 }

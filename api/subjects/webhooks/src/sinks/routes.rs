@@ -9,6 +9,7 @@ use agora_api_base::{
     endpoint::{Call, Endpoint, NoBody, SentBody, written_document},
     forms::{NewBody, PatchBody, RuleWrite},
     kinds::{Sink, SinkAction, WebhookFault},
+    outlets::{OutletAccess, seal_given_secret},
     request::{
         check::Check,
         headers::{Expected, Reading},
@@ -21,7 +22,7 @@ use agora_api_base::{
 };
 use agora_connectors::OutletFault;
 use agora_domain::{
-    Document, ErrorText,
+    Document,
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
     id::PrefixedId,
     people::{Permission, Permissions, Role},
@@ -30,17 +31,15 @@ use agora_media::bucket::BucketWriter;
 use http::Method;
 use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::Value;
 use tokio::time::timeout;
 
 use super::{
     form::FORM,
-    progress::{SinkBoard, SinkProgress, SinkRuns, ask_leader},
+    progress::{SinkProgress, SinkRuns, ask_leader},
     target::{SinkTarget, clearance},
 };
 use crate::{
     access::{check_within, granted},
-    board::WebhookBoard,
     webhooks::latest,
 };
 
@@ -124,24 +123,9 @@ async fn changed_sink(call: &Call, id: DocumentId<Sink>) -> ApiResult<(Option<Si
     Ok((sink.map(|(_, sink)| sink), lineage))
 }
 
-/// Encrypts the secret first, so that neither the document nor the request's fingerprint depends on clear text.
-fn sealed(call: &Call, mut write: RuleWrite) -> ApiResult<RuleWrite> {
-    let mut check = Check::default();
-    if let Some(Value::String(secret)) = write.given.get_mut("secret") {
-        if secret.trim().is_empty() {
-            check.wrong("/secret", "INVALID", "must not be blank");
-        } else if secret.len() > SECRET_BYTES_MAX {
-            let message = ErrorText::new("must have at most {max} characters").with("max", SECRET_BYTES_MAX);
-            check.wrong("/secret", "INVALID", message);
-        }
-        *secret = call.api.part::<WebhookBoard>().seal(secret);
-    }
-    Ok(check.done(Some(write))?)
-}
-
 /// Checks what is known about an endpoint without resolving its name.
 fn check_endpoint(call: &Call, sink: &Sink) -> ApiResult<()> {
-    let (mut check, client) = (Check::default(), &call.api.part::<WebhookBoard>().client);
+    let (mut check, client) = (Check::default(), &call.api.part::<OutletAccess>().client);
     if let Some(Err(message)) = sink.s3.as_ref().map(|s3| BucketWriter::new(s3, "unused", client)) {
         check.wrong("/s3/endpoint", "INVALID", message);
     }
@@ -149,7 +133,8 @@ fn check_endpoint(call: &Call, sink: &Sink) -> ApiResult<()> {
 }
 
 async fn create(call: Call, sent: SentBody<NewBody<Sink>>) -> ApiResult<Created<SinkView>> {
-    let write = sealed(&call, RuleWrite::new(&call, &sent).await?)?;
+    let mut write = RuleWrite::new(&call, &sent).await?;
+    seal_given_secret(&call.api, &mut write.given, SECRET_BYTES_MAX)?;
     let (view, lineage) = latest(&call).await?;
     let next_index = view.index() + 1;
     drop(view);
@@ -165,7 +150,6 @@ async fn create(call: Call, sent: SentBody<NewBody<Sink>>) -> ApiResult<Created<
         Ok(DocumentRequest::create(&sink).into())
     };
     let written = write.submit(&call, command).await?;
-    call.api.part::<SinkBoard>().created.notify_one();
     Ok(shown(&written)?.at(documents::location::<Sink>(&written, PATH)?))
 }
 
@@ -193,7 +177,8 @@ async fn change(
     expected: Expected,
     sent: SentBody<PatchBody<Sink>>,
 ) -> ApiResult<Json<SinkView>> {
-    let write = sealed(&call, RuleWrite::changing(&call, id.uid(), expected, &sent).await?)?;
+    let mut write = RuleWrite::changing(&call, id.uid(), expected, &sent).await?;
+    seal_given_secret(&call.api, &mut write.given, SECRET_BYTES_MAX)?;
     changed_sink(&call, id).await?;
     let command = |write: &RuleWrite| {
         let request = write.patch(&FORM)?;

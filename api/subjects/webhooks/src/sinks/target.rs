@@ -3,7 +3,8 @@
 use agora_actors::ReadView;
 use agora_api_base::{
     kinds::{Sink, WebhookFault},
-    response::{problem::ApiResult, text::Trace, time::Time},
+    outlets::{OutletAccess, obstacle},
+    response::{problem::ApiResult, time::Time},
     state::ApiState,
 };
 use agora_api_feed::events::TypeFilter;
@@ -13,7 +14,6 @@ use agora_domain::document::DocumentId;
 use agora_media::bucket::BucketWriter;
 
 use super::batch::SinkBatch;
-use crate::board::WebhookBoard;
 
 /// Maximum size of a batch for a broker. Kafka accepts 1 MB per partition by default.
 const BROKER_BYTES_MAX: usize = 512 << 10;
@@ -31,24 +31,21 @@ pub fn batch_bytes_max(sink: &Sink) -> usize {
 
 /// Returns the clear secret, which is empty if there is none, or the reason why nothing may be sent.
 pub fn clearance(api: &ApiState, view: &ReadView, sink: &Sink) -> ApiResult<Result<String, WebhookFault>> {
-    if api.lineage().is_none_or(|lineage| Trace(lineage).to_string() != sink.lineage) {
-        return Ok(Err(WebhookFault::Restored));
-    }
-    if !view.has_manager(&sink.managed_by, &sink.permissions, api.shop.wall_ms())? {
-        return Ok(Err(WebhookFault::AccessLost));
+    if let Some(fault) = obstacle(api, view, &sink.lineage, &sink.managed_by, &sink.permissions)? {
+        return Ok(Err(fault));
     }
     let Some(sealed) = &sink.secret else { return Ok(Ok(String::new())) };
-    Ok(api.part::<WebhookBoard>().unseal(sealed).ok_or(WebhookFault::SecretUnreadable))
+    Ok(api.part::<OutletAccess>().unseal(sealed).ok_or(WebhookFault::SecretUnreadable))
 }
 
 impl SinkTarget {
     pub async fn connect(api: &ApiState, sink: &Sink, secret: &str) -> Result<Self, OutletError> {
-        let board = api.part::<WebhookBoard>();
-        let network = BrokerNetwork { rules: board.rules, outbound: api.config.services.client.clone() };
+        let client = &api.part::<OutletAccess>().client;
+        let network = BrokerNetwork { rules: client.rules(), outbound: api.config.services.client.clone() };
         match (&sink.nats, &sink.kafka, &sink.s3) {
             (Some(nats), _, _) => connect_nats(nats, secret, &network).await.map(Self::Broker),
             (_, Some(kafka), _) => connect_kafka(kafka, secret, &network).await.map(Self::Broker),
-            (_, _, Some(s3)) => BucketWriter::new(s3, secret, &board.client)
+            (_, _, Some(s3)) => BucketWriter::new(s3, secret, client)
                 .map(Self::Bucket)
                 .map_err(|refusal| OutletFault::BadAddress.error(refusal)),
             (None, None, None) => Err(OutletFault::BadAddress.error("the sink has no target: give it one")),
