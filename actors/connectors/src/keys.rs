@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeMap, fmt};
 
+use agora_domain::ErrorText;
 use serde::{Deserialize, Serialize};
 
 /// Maximum length of an id or of a secret that is not in PEM.
@@ -43,7 +44,7 @@ impl KeyField {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KeyFault {
     pub field: String,
-    pub message: String,
+    pub message: ErrorText,
 }
 
 /// Parses keys and collects all their faults.
@@ -58,7 +59,10 @@ impl<'a> KeyReader<'a> {
         let mut reader = Self { keys, faults: Vec::new() };
         let names: Vec<&str> = fields.iter().map(|field| field.name).collect();
         for unknown in keys.0.keys().filter(|name| !names.contains(&name.as_str())) {
-            reader.fault(unknown, format!("unknown field: expected one of {}", names.join(", ")));
+            reader.fault(
+                unknown,
+                ErrorText::new("unknown field: expected one of {values}").with("values", names.join(", ")),
+            );
         }
         for field in fields {
             if field.is_required && reader.text(field.name).is_none() {
@@ -73,30 +77,38 @@ impl<'a> KeyReader<'a> {
         self.keys.0.get(field).map(|text| text.trim()).filter(|text| !text.is_empty())
     }
 
-    pub fn fault(&mut self, field: &str, message: impl Into<String>) {
+    pub fn fault(&mut self, field: &str, message: impl Into<ErrorText>) {
         self.faults.push(KeyFault { field: field.to_owned(), message: message.into() });
     }
 
-    /// Returns `None` for an absent field, and for one that `parse` refuses, which is a fault.
-    pub fn parse<T>(&mut self, field: &str, expected: &str, parse: impl FnOnce(&str) -> Option<T>) -> Option<T> {
+    /// Returns `None` for an absent field, and for one that `parse` refuses, which is the fault `expected`.
+    pub fn parse<T>(
+        &mut self,
+        field: &str,
+        expected: impl Into<ErrorText>,
+        parse: impl FnOnce(&str) -> Option<T>,
+    ) -> Option<T> {
         let value = parse(self.text(field)?);
         if value.is_none() {
-            self.fault(field, format!("expected {expected}"));
+            self.fault(field, expected);
         }
         value
     }
 
     pub fn word(&mut self, field: &str) -> Option<String> {
-        self.parse(field, "one word of ASCII characters", token)
+        self.parse(field, "expected one word of ASCII characters", token)
     }
 
     pub fn digits(&mut self, field: &str) -> Option<String> {
-        self.parse(field, "digits only", |text| token(text).filter(|_| text.bytes().all(|byte| byte.is_ascii_digit())))
+        self.parse(field, "expected digits only", |text| {
+            token(text).filter(|_| text.bytes().all(|byte| byte.is_ascii_digit()))
+        })
     }
 
     pub fn prefixed(&mut self, field: &str, prefixes: &[&str]) -> Option<String> {
-        let expected = format!("one word that begins with {}", prefixes.join(" or "));
-        self.parse(field, &expected, |text| {
+        let expected =
+            ErrorText::new("expected one word that begins with {prefixes}").with("prefixes", prefixes.join(" or "));
+        self.parse(field, expected, |text| {
             token(text).filter(|_| prefixes.iter().any(|prefix| text.starts_with(prefix)))
         })
     }

@@ -23,7 +23,7 @@ const MODULUS_BYTES_MIN: usize = 256;
 pub struct RsaSigner(RsaKeyPair);
 
 impl RsaSigner {
-    pub const EXPECTED: &str = "an RSA private key of 2048 to 4096 bits without a password, in PEM or base64";
+    pub const EXPECTED: &str = "expected an RSA private key of 2048 to 4096 bits without a password, in PEM or base64";
 
     /// Reads PKCS #8 or PKCS #1.
     pub fn parse(text: &str) -> Option<Self> {
@@ -49,7 +49,7 @@ impl RsaSigner {
 pub struct RsaVerifier(Vec<u8>);
 
 impl RsaVerifier {
-    pub const EXPECTED: &str = "an RSA public key of at least 2048 bits, in PEM or base64";
+    pub const EXPECTED: &str = "expected an RSA public key of at least 2048 bits, in PEM or base64";
 
     /// Reads a `SubjectPublicKeyInfo` or PKCS #1.
     pub fn parse(text: &str) -> Option<Self> {

@@ -13,6 +13,7 @@ use std::{
     net::{IpAddr, SocketAddr},
 };
 
+use agora_domain::ErrorText;
 use reqwest::{
     Client, ClientBuilder, Method, RequestBuilder, Url,
     dns::{Addrs, Name, Resolve, Resolving},
@@ -37,12 +38,12 @@ pub struct TargetRules {
 impl TargetRules {
     /// # Errors
     /// The URL is not one of HTTP, or contains credentials.
-    pub fn port_of(url: &Url) -> Result<u16, String> {
+    pub fn port_of(url: &Url) -> Result<u16, ErrorText> {
         let (Some(port), "http" | "https") = (url.port_or_known_default(), url.scheme()) else {
-            return Err("the address must begin with https:// or http://".to_owned());
+            return Err("the address must begin with https:// or http://".into());
         };
         if !url.username().is_empty() || url.password().is_some() {
-            return Err("the address must not contain a user name or a password".to_owned());
+            return Err("the address must not contain a user name or a password".into());
         }
         Ok(port)
     }
@@ -51,7 +52,7 @@ impl TargetRules {
     ///
     /// # Errors
     /// The text is no URL of HTTP, or its host is an IP address that is not allowed.
-    pub fn check_url(self, address: &str) -> Result<Url, String> {
+    pub fn check_url(self, address: &str) -> Result<Url, ErrorText> {
         let url = Url::parse(address).map_err(|_| "give a complete address that begins with https://")?;
         Self::port_of(&url)?;
         let host = url.host_str().unwrap_or_default();
@@ -65,33 +66,29 @@ impl TargetRules {
     ///
     /// # Errors
     /// The name has no address, or one that is not allowed.
-    pub async fn addresses_of(self, host: &str, port: u16) -> Result<Vec<SocketAddr>, String> {
+    pub async fn addresses_of(self, host: &str, port: u16) -> Result<Vec<SocketAddr>, ErrorText> {
         let found = lookup_host((host.trim_matches(['[', ']']), port)).await;
         let addresses: Vec<SocketAddr> = found.map(Iterator::collect).unwrap_or_default();
         if addresses.is_empty() {
-            return Err(format!("there is no server with the name {host}"));
+            return Err(ErrorText::new("there is no server with the name {host}").with("host", host));
         }
         addresses.iter().try_for_each(|address| self.check_address(host, address.ip()))?;
         Ok(addresses)
     }
 
-    fn check_address(self, host: &str, address: IpAddr) -> Result<(), String> {
+    fn check_address(self, host: &str, address: IpAddr) -> Result<(), ErrorText> {
         match AddressScope::of(address) {
             AddressScope::Public => Ok(()),
             AddressScope::Private if self.private_networks => Ok(()),
-            AddressScope::Private => Err(format!(
-                "{host} is in a private network: `private_networks` in the section [{}] of the configuration can \
-                 allow that",
-                self.section
-            )),
-            AddressScope::Special => Err(format!("the address of {host} is not that of a server on the internet")),
+            AddressScope::Private => Err(ErrorText::new("{host} is in a private network: `private_networks` in the section [{section}] of the configuration can allow that").with("host", host).with("section", self.section)),
+            AddressScope::Special => Err(ErrorText::new("the address of {host} is not that of a server on the internet").with("host", host)),
         }
     }
 }
 
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
-struct RefusedTarget(String);
+struct RefusedTarget(ErrorText);
 
 impl Resolve for TargetRules {
     fn resolve(&self, name: Name) -> Resolving {
@@ -153,7 +150,7 @@ impl TargetClient {
     ///
     /// # Errors
     /// Those of [`TargetRules::check_url`]. The client does not pass IP addresses to its resolver.
-    pub fn request(&self, method: Method, address: &str) -> Result<RequestBuilder, String> {
+    pub fn request(&self, method: Method, address: &str) -> Result<RequestBuilder, ErrorText> {
         Ok(self.client.request(method, self.rules.check_url(address)?))
     }
 
@@ -165,20 +162,20 @@ impl TargetClient {
     ///
     /// # Errors
     /// Those of [`TargetRules::check_url`].
-    pub fn direct_to(&self, address: &str) -> Result<Client, String> {
+    pub fn direct_to(&self, address: &str) -> Result<Client, ErrorText> {
         self.rules.check_url(address).map(|_| self.client.clone())
     }
 
     /// Returns the reason if a request has failed because of the addresses of its host.
-    pub fn refusal(error: &reqwest::Error) -> Option<String> {
+    pub fn refusal(error: &reqwest::Error) -> Option<ErrorText> {
         let mut causes = successors(error.source(), |&cause| cause.source());
-        causes.find_map(|cause| cause.downcast_ref::<RefusedTarget>()).map(ToString::to_string)
+        causes.find_map(|cause| cause.downcast_ref::<RefusedTarget>()).map(|refused| refused.0.clone())
     }
 
     /// Returns why a request has failed, without its address, which may contain a token.
     pub fn cause(error: &reqwest::Error) -> String {
         let innermost = || error.source().map(root_cause);
-        Self::refusal(error).or_else(innermost).unwrap_or_else(|| "the request has failed".to_owned())
+        Self::refusal(error).map(String::from).or_else(innermost).unwrap_or_else(|| "the request has failed".to_owned())
     }
 }
 
@@ -192,7 +189,7 @@ mod tests {
     fn an_ip_address_is_checked_in_every_notation() {
         let open = TargetRules { private_networks: true, ..STRICT };
         for private in ["http://127.0.0.1/", "http://2130706433/", "http://0x7f.1/", "https://[::1]:8443/"] {
-            assert!(STRICT.check_url(private).unwrap_err().contains("section [webhooks]"), "{private}");
+            assert!(STRICT.check_url(private).unwrap_err().to_string().contains("section [webhooks]"), "{private}");
             assert!(open.check_url(private).is_ok(), "{private}");
         }
         for never in
@@ -223,6 +220,6 @@ mod tests {
         let server = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
         let url = format!("http://localhost:{}/", server.local_addr().unwrap().port());
         let error = TargetClient::new(STRICT).request(Method::POST, &url).unwrap().send().await.unwrap_err();
-        assert!(TargetClient::refusal(&error).unwrap().starts_with("localhost is in a private network"));
+        assert!(TargetClient::refusal(&error).unwrap().to_string().starts_with("localhost is in a private network"));
     }
 }

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{check::Check, form};
+use crate::{check::Check, error_text::ErrorText, form};
 
 /// Maximum length of each text.
 const TEXT_BYTES_MAX: usize = 200;
@@ -60,5 +60,11 @@ impl BucketTarget {
 pub fn check_word(check: &mut Check, at: &str, text: &str, signs: &str) {
     let is_allowed = |sign: char| sign.is_ascii_alphanumeric() || signs.contains(sign);
     let is_valid = (1..=TEXT_BYTES_MAX).contains(&text.len()) && text.chars().all(is_allowed);
-    check.require(is_valid, at, format_args!("must have 1 to {TEXT_BYTES_MAX} letters, digits or signs of {signs}"));
+    check.require(
+        is_valid,
+        at,
+        ErrorText::new("must have 1 to {max} letters, digits or signs of {signs}")
+            .with("max", TEXT_BYTES_MAX)
+            .with("signs", signs),
+    );
 }

@@ -79,28 +79,31 @@ impl Check {
         match I::parse_prefixed(text) {
             Ok(id) => Some(id),
             Err(bad) => {
-                self.wrong(at, "INVALID_ID", format_args!("{bad}"));
+                self.wrong(at, "INVALID_ID", bad);
                 None
             }
         }
     }
 
     /// Parses a value whose error is the message for the field.
-    pub fn parsed<T: FromStr<Err: Display>>(&mut self, at: fmt::Arguments<'_>, text: &str) -> Option<T> {
-        text.parse().map_err(|bad: T::Err| self.wrong(at, "INVALID", format_args!("{bad}"))).ok()
+    pub fn parsed<T: FromStr<Err: Into<ErrorText>>>(&mut self, at: fmt::Arguments<'_>, text: &str) -> Option<T> {
+        text.parse().map_err(|bad: T::Err| self.wrong(at, "INVALID", bad)).ok()
     }
 
     /// Checks a name or code: a single line that is not empty, without leading or trailing blanks.
     pub fn label(&mut self, at: fmt::Arguments<'_>, text: &str, chars_max: usize) -> Option<String> {
         let chars = text.chars().count();
         if chars == 0 || chars > chars_max {
-            self.wrong(at, "WRONG_LENGTH", format_args!("must have 1 to {chars_max} characters, has {chars}"));
-        } else if text.chars().any(char::is_control) || text.trim() != text {
             self.wrong(
                 at,
-                "INVALID",
-                format_args!("must have no control characters and no leading or trailing spaces"),
+                "WRONG_LENGTH",
+                ErrorText::new("must have {min} to {max} characters, has {count}")
+                    .with("min", 1)
+                    .with("max", chars_max)
+                    .with("count", chars),
             );
+        } else if text.chars().any(char::is_control) || text.trim() != text {
+            self.wrong(at, "INVALID", "must have no control characters and no leading or trailing spaces");
         } else {
             return Some(text.to_owned());
         }
@@ -113,7 +116,11 @@ impl Check {
         if (1..=chars_max).contains(&text.len()) && text.bytes().all(is_code_byte) {
             return Some(text.to_owned());
         }
-        self.wrong(at, "INVALID", format_args!("must have 1 to {chars_max} characters of A-Z 0-9 - _"));
+        self.wrong(
+            at,
+            "INVALID",
+            ErrorText::new("must have 1 to {max} characters of A-Z 0-9 - _").with("max", chars_max),
+        );
         None
     }
 
@@ -122,10 +129,16 @@ impl Check {
     pub fn long_text(&mut self, at: fmt::Arguments<'_>, text: String, chars_max: usize) -> Option<String> {
         let chars = text.chars().count();
         if chars > chars_max {
-            self.wrong(at, "TOO_LONG", format_args!("must have at most {chars_max} characters, has {chars}"));
+            self.wrong(
+                at,
+                "TOO_LONG",
+                ErrorText::new("must have at most {max} characters, has {count}")
+                    .with("max", chars_max)
+                    .with("count", chars),
+            );
         } else if text.replace("\r\n", "\n").chars().any(|letter| letter.is_control() && !matches!(letter, '\n' | '\t'))
         {
-            self.wrong(at, "INVALID", format_args!("must have no control characters except line breaks and tabs"));
+            self.wrong(at, "INVALID", "must have no control characters except line breaks and tabs");
         } else {
             return Some(text);
         }
@@ -136,7 +149,7 @@ impl Check {
     pub fn language(&mut self, at: fmt::Arguments<'_>, code: &'static str, tag: &str, known: &[ShopLanguage]) {
         let tags: Vec<&str> = known.iter().map(ShopLanguage::tag).collect();
         if !tags.contains(&tag) {
-            self.wrong(at, code, format_args!("must be one of {}", tags.join(", ")));
+            self.wrong(at, code, ErrorText::new("must be one of {values}").with("values", tags.join(", ")));
         }
     }
 
@@ -144,7 +157,7 @@ impl Check {
         let method = PaymentMethod::every().find(|method| text.eq_ignore_ascii_case(method.as_str()));
         if method.is_none() {
             let names = PaymentMethod::choices();
-            self.wrong(at, "INVALID", format_args!("must be one of {names}"));
+            self.wrong(at, "INVALID", ErrorText::new("must be one of {values}").with("values", names));
         }
         method
     }

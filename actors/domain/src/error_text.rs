@@ -5,6 +5,8 @@ use std::{
     fmt::{self, Display},
 };
 
+use crate::error_text::ErrorText;
+
 /// The key is the English sentence with `{placeholders}`. `api/texts/en/errors.json` lists the keys
 /// that merchants can meet.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -26,6 +28,14 @@ impl ErrorText {
     /// Gives the placeholder `{name}` its value.
     pub fn with(mut self, name: &'static str, value: impl Display) -> Self {
         self.values.push((name, value.to_string()));
+        self
+    }
+
+    /// Appends the rest of the sentence. The two must not share a placeholder.
+    pub fn followed_by(mut self, rest: impl Into<Self>) -> Self {
+        let rest = rest.into();
+        self.key.to_mut().push_str(&rest.key);
+        self.values.extend(rest.values);
         self
     }
 
@@ -59,6 +69,12 @@ impl Display for ErrorText {
 }
 
 impl std::error::Error for ErrorText {}
+
+impl From<ErrorText> for String {
+    fn from(text: ErrorText) -> Self {
+        text.to_string()
+    }
+}
 
 impl From<&str> for ErrorText {
     fn from(key: &str) -> Self {

@@ -13,6 +13,8 @@ use std::{fmt, str::FromStr};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::error_text::ErrorText;
+
 const ALPHABET: &[u8; 32] = b"0123456789abcdefghjkmnpqrstvwxyz";
 /// The value of each character of [`ALPHABET`].
 static DIGITS: [Option<u8>; 256] = {
@@ -89,10 +91,18 @@ impl fmt::Debug for Uid {
 
 /// The text is not an id of the expected kind.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("no {kind} id: expected {prefix} and 26 characters of 0-9 a-z without i, l, o, u")]
+#[error("{}", ErrorText::from(self.clone()))]
 pub struct BadId {
     pub kind: &'static str,
     pub prefix: &'static str,
+}
+
+impl From<BadId> for ErrorText {
+    fn from(bad: BadId) -> Self {
+        ErrorText::new("no {kind} id: expected {prefix} and 26 characters of 0-9 a-z without i, l, o, u")
+            .with("kind", bad.kind)
+            .with("prefix", bad.prefix)
+    }
 }
 
 impl FromStr for Uid {

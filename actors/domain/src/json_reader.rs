@@ -14,7 +14,11 @@ use serde::{
         Visitor,
     },
 };
-use serde_json::{Error, Number, Result, Value};
+use serde_json::{Number, Value};
+
+use crate::json_error::{JsonError, JsonFault};
+
+type Result<T> = std::result::Result<T, JsonError>;
 
 /// Maximum nesting of arrays and objects, as in `serde_json`.
 const DEPTH_MAX: u8 = 127;
@@ -95,19 +99,33 @@ impl<'de> JsonReader<'de> {
     /// Lets `serde_json` read the next value.
     fn delegate<T: Deserialize<'de>>(&mut self) -> Result<T> {
         let mut values = serde_json::Deserializer::from_str(&self.text[self.at..]).into_iter();
-        let Some(Ok(value)) = values.next() else { return Err(self.malformed()) };
+        let Some(Ok(value)) = values.next() else { return Err(self.unreadable_value()) };
         self.at += values.byte_offset();
         Ok(value)
     }
 
     #[cold]
-    fn malformed(&self) -> Error {
-        serde_json::from_str::<AnyJson>(self.text).err().unwrap_or_else(|| Error::custom("unexpected value"))
+    fn malformed(&self) -> JsonError {
+        serde_json::from_str::<AnyJson>(self.text)
+            .err()
+            .map_or_else(|| JsonError::custom("unexpected value"), Into::into)
     }
 
     #[cold]
-    fn mismatch(&mut self, expected: &dyn Expected) -> Error {
-        let found = |found: Unexpected<'_>| Error::invalid_type(found, expected);
+    fn unreadable_value(&self) -> JsonError {
+        let rest = self.text[self.at..].trim_ascii_start();
+        let parser = || serde_json::Deserializer::from_str(rest);
+        let is_number =
+            matches!(rest.as_bytes(), [b'-' | b'0'..=b'9', ..]) && IgnoredAny::deserialize(&mut parser()).is_ok();
+        let is_out_of_range = is_number && Number::deserialize(&mut parser()).is_err();
+
+        let error = self.malformed();
+        if is_out_of_range { JsonError::new(JsonFault::NumberOutOfRange, error.into()) } else { error }
+    }
+
+    #[cold]
+    fn mismatch(&mut self, expected: &dyn Expected) -> JsonError {
+        let found = |found: Unexpected<'_>| JsonError::invalid_type(found, expected);
         match self.peek() {
             Some(b'[') => found(Unexpected::Seq),
             Some(b'{') => found(Unexpected::Map),
@@ -145,7 +163,7 @@ impl<'de> JsonReader<'de> {
     fn number<T: Deserialize<'de> + std::str::FromStr>(&mut self, expected: &dyn Expected) -> Result<T> {
         if self.at == self.key_at {
             let key = self.string(expected)?;
-            return key.parse().map_err(|_| Error::invalid_type(Unexpected::Str(&key), expected));
+            return key.parse().map_err(|_| JsonError::invalid_type(Unexpected::Str(&key), expected));
         }
         if matches!(self.peek(), Some(b'-' | b'0'..=b'9')) { self.delegate() } else { Err(self.mismatch(expected)) }
     }
@@ -217,7 +235,7 @@ impl Members<'_, '_> {
             self.key_at = Some(self.reader.at);
         }
         if self.is_untyped && self.key().is_some_and(|key| key == RAW_VALUE_KEY) {
-            return Err(Error::custom(format_args!("the key {RAW_VALUE_KEY} is reserved: use another one")));
+            return Err(JsonError::custom(format_args!("the key {RAW_VALUE_KEY} is reserved: use another one")));
         }
         Ok(true)
     }
@@ -233,7 +251,7 @@ impl Members<'_, '_> {
 
     /// Ends a tuple or a variant, whose visitors do not read further than they need.
     fn close(&mut self) -> Result<()> {
-        if self.advance()? { Err(Error::custom("has too many items")) } else { Ok(()) }
+        if self.advance()? { Err(JsonError::custom("has too many items")) } else { Ok(()) }
     }
 
     #[cold]
@@ -244,7 +262,7 @@ impl Members<'_, '_> {
 }
 
 impl<'de> SeqAccess<'de> for Members<'_, 'de> {
-    type Error = Error;
+    type Error = JsonError;
 
     fn next_element_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>> {
         if !self.advance()? {
@@ -262,7 +280,7 @@ impl<'de> SeqAccess<'de> for Members<'_, 'de> {
 }
 
 impl<'de> MapAccess<'de> for Members<'_, 'de> {
-    type Error = Error;
+    type Error = JsonError;
 
     fn next_key_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>> {
         self.next_element_seed(seed)
@@ -294,14 +312,14 @@ impl<'a, 'de> VariantReader<'a, 'de> {
         }
         if reader.peek() != Some(b'"') {
             serde_json::from_str::<IgnoredAny>(reader.text)?;
-            return Err(Error::custom("expected a string"));
+            return Err(JsonError::custom("expected a string"));
         }
         Ok(Self { reader, has_content })
     }
 
     fn content<T>(self, read: impl FnOnce(&mut JsonReader<'de>) -> Result<T>) -> Result<T> {
         if !self.has_content {
-            return Err(Error::invalid_type(Unexpected::UnitVariant, &"a variant with content"));
+            return Err(JsonError::invalid_type(Unexpected::UnitVariant, &"a variant with content"));
         }
 
         let mut members = Members { reader: self.reader, count: 1, key_at: None, end: b'}', is_untyped: false };
@@ -313,7 +331,7 @@ impl<'a, 'de> VariantReader<'a, 'de> {
 }
 
 impl<'de> EnumAccess<'de> for VariantReader<'_, 'de> {
-    type Error = Error;
+    type Error = JsonError;
     type Variant = Self;
 
     fn variant_seed<S: DeserializeSeed<'de>>(self, seed: S) -> Result<(S::Value, Self)> {
@@ -322,7 +340,7 @@ impl<'de> EnumAccess<'de> for VariantReader<'_, 'de> {
 }
 
 impl<'de> VariantAccess<'de> for VariantReader<'_, 'de> {
-    type Error = Error;
+    type Error = JsonError;
 
     #[inline(never)]
     fn unit_variant(self) -> Result<()> {
@@ -343,7 +361,7 @@ impl<'de> VariantAccess<'de> for VariantReader<'_, 'de> {
 }
 
 impl<'de> Deserializer<'de> for &mut JsonReader<'de> {
-    type Error = Error;
+    type Error = JsonError;
 
     fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value> {
         match self.peek() {
@@ -369,7 +387,12 @@ impl<'de> Deserializer<'de> for &mut JsonReader<'de> {
     }
 
     fn deserialize_u64<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value> {
-        self.number::<Number>(&visitor)?.deserialize_any(visitor)
+        let number: Number = self.number(&visitor)?;
+        match (number.as_u64(), number.as_i64()) {
+            (Some(whole), _) => visitor.visit_u64(whole),
+            (_, Some(whole)) => visitor.visit_i64(whole),
+            _ => visitor.visit_f64(number.as_f64().unwrap_or_default()),
+        }
     }
 
     fn deserialize_u128<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value> {

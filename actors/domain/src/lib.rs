@@ -40,6 +40,7 @@ pub mod form;
 pub mod fulfilment;
 pub mod id;
 pub mod invoices;
+pub mod json_error;
 pub mod json_reader;
 pub mod json_text;
 pub mod ledger;

@@ -28,8 +28,8 @@ pub fn to_plain(text: &str) -> String {
 
 /// # Errors
 /// The text has something that is not shown as its author means it. The message says what to do.
-pub fn check(text: &str) -> Result<(), String> {
-    render(text, "").fault.map_or(Ok(()), |fault| Err(fault.to_owned()))
+pub fn check(text: &str) -> Result<(), &'static str> {
+    render(text, "").fault.map_or(Ok(()), Err)
 }
 
 /// A text in the forms in which it is shown.

@@ -6,6 +6,8 @@ use rust_decimal::Decimal;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::error_text::ErrorText;
+
 /// Largest amount that one field may hold, in minor units. The sum of two such amounts never
 /// overflows an `i64`.
 pub const AMOUNT_MINOR_MAX: i64 = 1_000_000_000_000_000;
@@ -27,8 +29,14 @@ pub struct Currency([u8; 3]);
 
 /// The text is not a currency code.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("not a currency: expected three capital letters such as CNY or USD")]
+#[error("{}", ErrorText::from(BadCurrency))]
 pub struct BadCurrency;
+
+impl From<BadCurrency> for ErrorText {
+    fn from(_: BadCurrency) -> Self {
+        ErrorText::new("not a currency: expected three capital letters such as CNY or USD")
+    }
+}
 
 impl Currency {
     pub const PATTERN: &str = "^[A-Z]{3}$";

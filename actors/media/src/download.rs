@@ -5,6 +5,7 @@
 use std::time::Duration;
 
 use agora_connectors::{TargetClient, TargetRules};
+use agora_domain::ErrorText;
 use bytes::{Bytes, BytesMut};
 use http::{
     Method,
@@ -41,16 +42,19 @@ impl Default for DownloadRules {
 ///
 /// # Errors
 /// A message for the person who gave the address.
-pub async fn download(rules: &DownloadRules, address: &str) -> Result<Bytes, String> {
+pub async fn download(rules: &DownloadRules, address: &str) -> Result<Bytes, ErrorText> {
     if address.chars().count() > URL_CHARS_MAX {
-        return Err(format!("the address must have at most {URL_CHARS_MAX} characters"));
+        return Err(ErrorText::new("the address must have at most {max} characters").with("max", URL_CHARS_MAX));
     }
     let url = Url::parse(address).map_err(|_| "give a complete address, such as https://example.com/tea.jpg")?;
-    let late = |_| format!("the picture could not be downloaded within {} seconds", TIMEOUT.as_secs());
+    let late = |_| {
+        ErrorText::new("the picture could not be downloaded within {seconds} seconds")
+            .with("seconds", TIMEOUT.as_secs())
+    };
     timeout(TIMEOUT, follow(rules, url)).await.map_err(late)?
 }
 
-async fn follow(rules: &DownloadRules, mut url: Url) -> Result<Bytes, String> {
+async fn follow(rules: &DownloadRules, mut url: Url) -> Result<Bytes, ErrorText> {
     let client = TargetClient::new(TargetRules { private_networks: rules.private_networks, section: "media" });
     for _ in 0..=REDIRECTS_MAX {
         let response = request(&client, rules, &url).await?;
@@ -61,29 +65,33 @@ async fn follow(rules: &DownloadRules, mut url: Url) -> Result<Bytes, String> {
         let next = next.and_then(|location| url.join(location).ok());
         url = next.ok_or("the server redirects to an invalid address")?;
     }
-    Err(format!("the server redirects more than {REDIRECTS_MAX} times"))
+    Err(ErrorText::new("the server redirects more than {max} times").with("max", REDIRECTS_MAX))
 }
 
-async fn request(client: &TargetClient, rules: &DownloadRules, url: &Url) -> Result<Response, String> {
+async fn request(client: &TargetClient, rules: &DownloadRules, url: &Url) -> Result<Response, ErrorText> {
     let port = TargetRules::port_of(url)?;
     if !rules.ports.contains(&port) {
-        return Err(format!(
-            "port {port} is not allowed: `ports` in the section [media] of the configuration lists those that are"
-        ));
+        return Err(ErrorText::new(
+            "port {port} is not allowed: `ports` in the section [media] of the configuration lists those that are",
+        )
+        .with("port", port));
     }
     let sent = client.request(Method::GET, url.as_str())?.header(ACCEPT, ACCEPTED).send().await;
     sent.map_err(|error| {
         tracing::debug!(%error, "a picture cannot be downloaded");
-        TargetClient::refusal(&error)
-            .unwrap_or_else(|| format!("{} does not respond as a web server", url.host_str().unwrap_or_default()))
+        TargetClient::refusal(&error).unwrap_or_else(|| {
+            ErrorText::new("{host} does not respond as a web server").with("host", url.host_str().unwrap_or_default())
+        })
     })
 }
 
-async fn receive(mut response: Response) -> Result<Bytes, String> {
+async fn receive(mut response: Response) -> Result<Bytes, ErrorText> {
     if !response.status().is_success() {
-        return Err(format!("the server answered with status {} instead of a picture", response.status().as_u16()));
+        return Err(ErrorText::new("the server answered with status {status} instead of a picture")
+            .with("status", response.status().as_u16()));
     }
-    let too_large = || format!("the picture must have at most {} MiB", PICTURE_BYTES_MAX / 1_024 / 1_024);
+    let too_large =
+        || ErrorText::new("the picture must have at most {max} MiB").with("max", PICTURE_BYTES_MAX / 1_024 / 1_024);
     let length = response.content_length().unwrap_or(0);
     if length > PICTURE_BYTES_MAX as u64 {
         return Err(too_large());

@@ -1,7 +1,9 @@
 //! Checks the names and types in the syntax tree of an expression, and keeps only what conditions permit.
 
+use std::fmt::Display;
+
 use agora_domain::{
-    SkuId,
+    ErrorText, SkuId,
     catalogue::Category,
     country::{Country, iso_code},
     document::DocumentId,
@@ -41,7 +43,13 @@ const REPLACEMENTS: [(&str, &str); 8] =
 pub struct ExpressionFault {
     /// In characters, from 1.
     pub position: usize,
-    pub reason: String,
+    pub reason: ErrorText,
+}
+
+impl From<ExpressionFault> for ErrorText {
+    fn from(fault: ExpressionFault) -> Self {
+        ErrorText::new("at character {position}: ").with("position", fault.position).followed_by(fault.reason)
+    }
 }
 
 type Parsed<T> = Result<T, ExpressionFault>;
@@ -75,28 +83,29 @@ impl Expression {
 impl<'a> ExpressionChecker<'a> {
     fn syntax_tree(&self) -> Parsed<Expr<'a>> {
         let source = self.source;
-        let excess = [
-            (source.char_indices().nth(CONDITION_CHARS_MAX).map(|one| one.0), "too long: shorten it"),
-            (source.match_indices(['(', '[', '{']).nth(BRACKETS_MAX).map(|one| one.0), "too many brackets: use fewer"),
-        ];
-        if let Some((at, reason)) = excess.into_iter().find_map(|(at, reason)| Some((at?, reason))) {
-            return self.fault(at as u32, reason);
+        if let Some((at, _)) = source.char_indices().nth(CONDITION_CHARS_MAX) {
+            return self.fault(at as u32, "too long: shorten it");
+        }
+        if let Some((at, _)) = source.match_indices(['(', '[', '{']).nth(BRACKETS_MAX) {
+            return self.keyed_fault(at as u32, "too many brackets: use fewer");
         }
 
         parse_expr(source).or_else(|error| {
             let at = error.range().map_or(0, |range| range.start);
             let rest = source.get(at..).filter(|rest| !rest.starts_with("==") && !rest.starts_with("!="));
-            let reason = match REPLACEMENTS.iter().find(|one| rest.unwrap_or_default().starts_with(one.0)) {
-                Some((typed, meant)) => format!("unexpected {typed}: did you mean {meant}"),
-                None => error.detail().unwrap_or("invalid syntax").to_owned(),
+            let Some((typed, meant)) = REPLACEMENTS.iter().find(|one| rest.unwrap_or_default().starts_with(one.0))
+            else {
+                return self.fault(at as u32, error.detail().unwrap_or("invalid syntax"));
             };
-            self.fault(at as u32, reason)
+            let reason =
+                ErrorText::new("unexpected {name}: did you mean {similar}").with("name", typed).with("similar", meant);
+            self.keyed_fault(at as u32, reason)
         })
     }
 
     fn check(&mut self, tree: &Expr<'_>) -> Parsed<TypedPart> {
         if self.depth == DEPTH_MAX {
-            return self.fault(tree.span().start_offset, "too many operators: use fewer");
+            return self.keyed_fault(tree.span().start_offset, "too many operators: use fewer");
         }
 
         self.depth += 1;
@@ -118,7 +127,9 @@ impl<'a> ExpressionChecker<'a> {
                     (Some(text), _) => (FieldValue::Text(text.to_owned()), Text),
                     (_, Some(number)) => (FieldValue::Integer(number), Integer),
                     _ if value.kind() == ValueKind::Bool => (FieldValue::Boolean(value.is_true()), Boolean),
-                    _ => return self.fault(at, "expected a whole number of up to 18 digits: write 19.99 as 1999"),
+                    _ => {
+                        return self.keyed_fault(at, "expected a whole number of up to 18 digits: write 19.99 as 1999");
+                    }
                 };
                 (Subexpression::Constant(value), kind)
             }
@@ -172,9 +183,9 @@ impl<'a> ExpressionChecker<'a> {
             BinOpKind::Mul => Infix::Multiply,
             BinOpKind::FloorDiv => Infix::Divide,
             BinOpKind::Rem => Infix::Remainder,
-            BinOpKind::Div => return self.fault(left.span().end_offset, "/ gives fractions: did you mean //"),
+            BinOpKind::Div => return self.keyed_fault(left.span().end_offset, "/ gives fractions: did you mean //"),
             BinOpKind::Pow | BinOpKind::Concat => {
-                return self.fault(left.span().end_offset, "unknown operator: use + - * // %");
+                return self.keyed_fault(left.span().end_offset, "unknown operator: use + - * // %");
             }
         };
         if let (Infix::In, Expr::List(list)) = (infix, right) {
@@ -200,7 +211,7 @@ impl<'a> ExpressionChecker<'a> {
             Infix::Less | Infix::Greater if left.kind != Text => (Integer, Boolean),
             Infix::Less | Infix::Greater | Infix::In | Infix::Starts | Infix::Ends => (Text, Boolean),
             Infix::Divide | Infix::Remainder if is_by_zero => {
-                return self.fault(right.at, "division by zero: use another number");
+                return self.keyed_fault(right.at, "division by zero: use another number");
             }
             Infix::Add | Infix::Subtract | Infix::Multiply | Infix::Divide | Infix::Remainder => (Integer, Integer),
         };
@@ -247,7 +258,8 @@ impl<'a> ExpressionChecker<'a> {
             VariableSource::Country if is_country(&code) => *text = iso_code(&code).to_owned(),
             VariableSource::Country => wanted("a code such as 'GB'")?,
             VariableSource::Region if country_of_region(&code).is_some_and(|of| !has_region_list(of)) => {
-                return self.fault(constant.at, "buyers choose no region in this country: use address.postal_code");
+                return self
+                    .keyed_fault(constant.at, "buyers choose no region in this country: use address.postal_code");
             }
             VariableSource::Region if country_of_region(&code).is_some() => *text = canonical_place(&code).to_owned(),
             VariableSource::Region => wanted("a code such as 'US-NY'")?,
@@ -267,7 +279,7 @@ impl<'a> ExpressionChecker<'a> {
                 let choices = Vec::from_iter(variable.choices.iter().map(String::as_str));
                 let in_other_case = choices.iter().copied().find(|one| one.eq_ignore_ascii_case(&code));
                 let similar = in_other_case.or(closest(text, &choices)).unwrap_or(choices[0]);
-                return self.fault(constant.at, format!("'{text}' is unknown: did you mean '{similar}'"));
+                return self.keyed_fault(constant.at, unknown(&format!("'{text}'"), &format!("'{similar}'")));
             }
         }
 
@@ -292,11 +304,16 @@ impl<'a> ExpressionChecker<'a> {
         let longer = names.iter().copied().find(|one| name.len() > 3 && one.contains(name));
         let exists = known.iter().any(|one| one.name == name);
         let reason = match longer.or_else(|| closest(name, &names)) {
-            Some(similar) if exists => format!("{name} has no value here: did you mean {similar}"),
-            Some(similar) => format!("{name} is unknown: did you mean {similar}"),
-            None => format!("{name} cannot be read here: see GET /conditions/variables, or put a text in quotes"),
+            Some(similar) if exists => ErrorText::new("{name} has no value here: did you mean {similar}")
+                .with("name", name)
+                .with("similar", similar),
+            Some(similar) => unknown(name, similar),
+            None => {
+                ErrorText::new("{name} cannot be read here: see GET /conditions/variables, or put a text in quotes")
+                    .with("name", name)
+            }
         };
-        self.fault(at, reason)
+        self.keyed_fault(at, reason)
     }
 
     fn typed(&mut self, tree: &Expr<'_>, kind: DatumType) -> Parsed<Subexpression> {
@@ -318,10 +335,20 @@ impl<'a> ExpressionChecker<'a> {
         }
     }
 
-    fn fault<T>(&self, at: u32, reason: impl Into<String>) -> Parsed<T> {
+    /// Fails with a reason that merchants read in English.
+    fn fault<T>(&self, at: u32, reason: impl Display) -> Parsed<T> {
+        self.keyed_fault(at, ErrorText::new("{reason}").with("reason", reason))
+    }
+
+    /// Fails with a reason that has a sentence of its own in `errors.json`.
+    fn keyed_fault<T>(&self, at: u32, reason: impl Into<ErrorText>) -> Parsed<T> {
         let position = self.source.char_indices().take_while(|(offset, _)| *offset < at as usize).count() + 1;
         Err(ExpressionFault { position, reason: reason.into() })
     }
+}
+
+fn unknown(name: &str, similar: &str) -> ErrorText {
+    ErrorText::new("{name} is unknown: did you mean {similar}").with("name", name).with("similar", similar)
 }
 
 /// Whether the checkout offers the regions of a country. Otherwise buyers would have to know their codes.

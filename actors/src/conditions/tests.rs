@@ -79,7 +79,7 @@ fn a_mistake_is_reported_with_its_position_and_advice() {
         (signs.as_str(), 101, "too many operators"),
     ] {
         let fault = parse(source, ConditionPlace::Promotion).err().expect(source);
-        assert!(fault.position == position && fault.reason.contains(advice), "{source}: {fault:?}");
+        assert!(fault.position == position && fault.reason.to_string().contains(advice), "{source}: {fault:?}");
     }
 }
 

@@ -5,6 +5,7 @@ use std::{
     fmt::{Display, Write},
 };
 
+use agora_domain::ErrorText;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -63,17 +64,20 @@ pub(crate) fn filled(text: &str, values: TextValues<'_>) -> String {
 }
 
 /// Returns why a merchant's text cannot stand for a key. A form for a fixed number may omit `{n}`.
-pub fn text_fault(key: &str, text: &str, category: Plural) -> Option<String> {
+pub fn text_fault(key: &str, text: &str, category: Plural) -> Option<ErrorText> {
     let has_control = text.chars().any(|sign| sign.is_control() && !key.contains(sign));
     if text.trim().is_empty() || text.chars().count() > TEXT_CHARS_MAX || has_control {
-        return Some(format!("must be one line of 1 to {TEXT_CHARS_MAX} characters"));
+        return Some(ErrorText::new("must be one line of 1 to {max} characters").with("max", TEXT_CHARS_MAX));
     }
 
     let wanted = placeholders(key);
     let is_counted = wanted.contains("n");
     let bars_max = if is_counted { 1 } else { key.matches('|').count() };
     if text.matches('|').count() > bars_max || text.starts_with('|') {
-        return Some("must have | only between the singular and the plural of a text with {n}".to_owned());
+        return Some(
+            ErrorText::new("must have | only between the singular and the plural of a text with {placeholder}")
+                .with("placeholder", "{n}"),
+        );
     }
 
     let (singular, plural) = text.split_once('|').filter(|_| is_counted).unwrap_or(("", text));
@@ -87,8 +91,8 @@ pub fn text_fault(key: &str, text: &str, category: Plural) -> Option<String> {
     let names: Vec<String> =
         wanted.iter().filter(|name| !name.is_empty()).map(|name| [open, name, close].concat()).collect();
     Some(if names.is_empty() {
-        "must have no placeholder in braces".to_owned()
+        "must have no placeholder in braces".into()
     } else {
-        format!("must have exactly the placeholders {}", names.join(" "))
+        ErrorText::new("must have exactly the placeholders {names}").with("names", names.join(" "))
     })
 }

@@ -23,11 +23,12 @@ pub fn read_parameters(reader: &mut KeyReader<'_>, private_key: &RsaSigner) -> O
         return Some(Vec::new());
     }
 
-    let own =
-        reader.parse("app_certificate", "the file appCertPublicKey.crt that belongs to app_private_key", |text| {
-            number(&first_certificate(text).filter(|own| private_key.belongs_to(&own.key))?)
-        });
-    let roots = reader.parse("alipay_root_certificate", "the file alipayRootCert.crt", root_numbers);
+    let own = reader.parse(
+        "app_certificate",
+        "expected the file appCertPublicKey.crt that belongs to app_private_key",
+        |text| number(&first_certificate(text).filter(|own| private_key.belongs_to(&own.key))?),
+    );
+    let roots = reader.parse("alipay_root_certificate", "expected the file alipayRootCert.crt", root_numbers);
     Some(vec![("app_cert_sn", own?), ("alipay_root_cert_sn", roots?)])
 }
 

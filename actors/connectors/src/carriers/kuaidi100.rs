@@ -80,7 +80,7 @@ impl Kuaidi100 {
 
     pub fn read(reader: &mut KeyReader<'_>, urls: ProviderUrls) -> Option<Self> {
         let (customer, key) = (reader.word("customer"), reader.word("key"));
-        let salt = reader.parse("salt", "10 to 32 random letters and digits", |text| {
+        let salt = reader.parse("salt", "expected 10 to 32 random letters and digits", |text| {
             ((10..=32).contains(&text.len()) && text.chars().all(|c| c.is_ascii_alphanumeric()))
                 .then(|| text.to_owned())
         });

@@ -3,7 +3,7 @@
 //! With `reorder: false`, an order that is repeated within 48 hours returns the first waybill.
 
 use agora_domain::{
-    Currency,
+    Currency, ErrorText,
     address::Address,
     fulfilment::{
         CarrierCode, CarrierResult, CarrierService, ReplacedWaybill, TrackingEvent, WaybillContract, WaybillIssuer,
@@ -68,7 +68,8 @@ impl KuaidiWaybills {
 
         let contracts = if service == CarrierService::Cainiao {
             partner.push(("net", "cainiao".into()));
-            let expected = "one line for each carrier, such as: zto TEMPLATE, or: zto TEMPLATE BRANCH,NUMBER";
+            let expected = ErrorText::new("expected one line for each carrier, such as: {example}")
+                .with("example", "zto TEMPLATE, or: zto TEMPLATE BRANCH,NUMBER");
             reader.parse("carriers", expected, WaybillContract::parse_all)?
         } else {
             WaybillContract::parse_all(&format!("jd {}", reader.word("label_template")?))?

@@ -53,7 +53,8 @@ impl SfExpress {
 
     pub fn read(reader: &mut KeyReader<'_>, urls: ProviderUrls) -> Option<Self> {
         let (partner_id, check_word) = (reader.word("partner_id"), reader.word("check_word"));
-        let express_type = reader.parse("express_type", "the number of a product, such as 2", |text| text.parse().ok());
+        let express_type =
+            reader.parse("express_type", "expected the number of a product, such as 2", |text| text.parse().ok());
         let (monthly_card, template) = (reader.digits("monthly_card"), reader.prefixed("label_template", &["fm_"]));
         let (partner_id, check_word, url) = (partner_id?, check_word?, urls.of("/std/service"));
         Some(Self {

@@ -24,7 +24,8 @@ pub struct SmsGateway {
 impl SmsGateway {
     pub fn read(reader: &mut KeyReader<'_>, network: &MessageNetwork) -> Option<Self> {
         let url = network.read_url(reader, "url");
-        let secret = reader.parse("secret", "whsec_ and the base64 of 24 to 64 random bytes", WebhookSecret::parse);
+        let secret =
+            reader.parse("secret", "expected whsec_ and the base64 of 24 to 64 random bytes", WebhookSecret::parse);
         Some(Self { url: url?, secret: secret?, client: network.target_client() })
     }
 

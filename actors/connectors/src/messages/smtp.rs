@@ -7,7 +7,7 @@ use std::{
     time::{Duration, UNIX_EPOCH},
 };
 
-use agora_domain::typed::with_ascii_domain;
+use agora_domain::{ErrorText, typed::with_ascii_domain};
 use lettre::{
     Address, Message,
     message::{
@@ -92,9 +92,12 @@ pub struct SmtpRelay {
 impl SmtpRelay {
     pub fn read(reader: &mut KeyReader<'_>, network: &MessageNetwork) -> Option<Self> {
         let host = read_host(reader, network);
-        let port =
-            reader.parse("port", "a number from 1 to 65535", |text| text.parse::<u16>().ok().filter(|port| *port > 0));
-        let security = reader.parse("security", "STARTTLS, TLS or NONE", |text| match text {
+        let port = reader.parse(
+            "port",
+            ErrorText::new("expected a number from {min} to {max}").with("min", 1).with("max", 65535),
+            |text| text.parse::<u16>().ok().filter(|port| *port > 0),
+        );
+        let security = reader.parse("security", "expected STARTTLS, TLS or NONE", |text| match text {
             "STARTTLS" => Some(SmtpSecurity::Starttls),
             "TLS" => Some(SmtpSecurity::Tls),
             "NONE" => Some(SmtpSecurity::None),
@@ -120,11 +123,14 @@ impl SmtpRelay {
             (None, Some(_)) => reader.fault("username", "is required with a password"),
             _ => {}
         }
-        let [from, reply_to] = ["from_address", "reply_to"]
-            .map(|field| reader.parse(field, "an e-mail address without a name, such as shop@example.com", address));
-        let connections = reader.parse("connections", &format!("a number from 1 to {CONNECTIONS_MAX}"), |text| {
-            text.parse::<usize>().ok().filter(|count| (1..=CONNECTIONS_MAX).contains(count))
+        let [from, reply_to] = ["from_address", "reply_to"].map(|field| {
+            reader.parse(field, "expected an e-mail address without a name, such as shop@example.com", address)
         });
+        let connections = reader.parse(
+            "connections",
+            ErrorText::new("expected a number from {min} to {max}").with("min", 1).with("max", CONNECTIONS_MAX),
+            |text| text.parse::<usize>().ok().filter(|count| (1..=CONNECTIONS_MAX).contains(count)),
+        );
         let usual = if host.as_deref() == Some(MICROSOFT_HOST) { MICROSOFT_CONNECTIONS } else { CONNECTIONS_MAX };
         Some(Self {
             host: host?,
@@ -201,7 +207,12 @@ impl SmtpRelay {
 
     async fn connect(&self) -> Result<AsyncSmtpConnection, SendFailure> {
         let server = format!("{}:{}", self.host, self.port);
-        let addresses = self.network.rules().addresses_of(&self.host, self.port).await.map_err(SendFailure::Outage)?;
+        let addresses = self
+            .network
+            .rules()
+            .addresses_of(&self.host, self.port)
+            .await
+            .map_err(|refusal| SendFailure::Outage(refusal.into()))?;
         if self.security == SmtpSecurity::None
             && addresses.iter().any(|address| AddressScope::of(address.ip()) != AddressScope::Private)
         {
@@ -287,7 +298,7 @@ fn with_attachments(message: &OutgoingMessage) -> MultiPart {
 
 /// Returns the host in ASCII.
 fn read_host(reader: &mut KeyReader<'_>, network: &MessageNetwork) -> Option<String> {
-    let host = reader.parse("host", "a name without a port, such as smtp.example.com", |text| {
+    let host = reader.parse("host", "expected a name without a port, such as smtp.example.com", |text| {
         text.chars().all(|letter| letter.is_alphanumeric() || ".-_".contains(letter)).then(|| text.to_owned())
     })?;
     let url = network.rules().check_url(&format!("https://{host}/")).map_err(|reason| reader.fault("host", reason));

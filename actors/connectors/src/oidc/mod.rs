@@ -10,6 +10,7 @@ use std::{
     time::{Duration, Instant},
 };
 
+use agora_domain::ErrorText;
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use http::header::{ACCEPT, CONTENT_TYPE};
 use parking_lot::Mutex;
@@ -91,10 +92,10 @@ impl<'a> OidcClient<'a> {
     ///
     /// # Errors
     /// The text is no issuer that the node may reach.
-    pub fn read_issuer(http: &TargetClient, text: &str) -> Result<String, String> {
+    pub fn read_issuer(http: &TargetClient, text: &str) -> Result<String, ErrorText> {
         let url = secure_url(http, text.trim())?;
         if url.query().is_some() || url.fragment().is_some() {
-            return Err("the address must not contain ? or #".to_owned());
+            return Err("the address must not contain ? or #".into());
         }
         Ok(url.as_str().trim_end_matches('/').trim_end_matches(DISCOVERY_PATH).to_owned())
     }
@@ -201,10 +202,10 @@ fn verification(claims: &Value) -> &Value {
     if standard.is_null() { &claims["xms_edov"] } else { standard }
 }
 
-fn secure_url(http: &TargetClient, address: &str) -> Result<Url, String> {
+fn secure_url(http: &TargetClient, address: &str) -> Result<Url, ErrorText> {
     let url = http.rules().check_url(address)?;
     let is_secure = url.scheme() == "https" || matches!(url.host_str(), Some("localhost" | "127.0.0.1" | "[::1]"));
-    is_secure.then_some(url).ok_or_else(|| "the address of a provider must begin with https://".to_owned())
+    is_secure.then_some(url).ok_or_else(|| "the address of a provider must begin with https://".into())
 }
 
 async fn fetch(what: &str, request: RequestBuilder) -> Result<Value, String> {

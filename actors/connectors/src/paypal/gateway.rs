@@ -31,7 +31,8 @@ impl PaypalKeys {
     pub fn read(reader: &mut KeyReader) -> Option<Self> {
         let client_id = reader.word("client_id");
         let client_secret = reader.word("client_secret");
-        let is_sandbox = reader.parse("sandbox", "true or false", |text| text.parse::<bool>().ok()) == Some(true);
+        let is_sandbox =
+            reader.parse("sandbox", "expected true or false", |text| text.parse::<bool>().ok()) == Some(true);
         if client_id.is_some() && client_id == client_secret {
             reader.fault("client_secret", "expected the secret of the app, not its client id");
         }

@@ -1,5 +1,6 @@
 //! The keys of an account at Stripe, and the signature of its events.
 
+use agora_domain::ErrorText;
 use http::HeaderMap;
 use ring::hmac;
 
@@ -36,7 +37,12 @@ impl StripeKeys {
         let (publishable_key, secret_key) = (publishable_key?, secret_key?);
         let [public_mode, mode] = [&publishable_key, &secret_key].map(|key| key.split('_').nth(1).unwrap_or_default());
         if public_mode != mode {
-            reader.fault("publishable_key", format!("is a {public_mode} key, but secret_key is a {mode} key"));
+            reader.fault(
+                "publishable_key",
+                ErrorText::new("is a {public_mode} key, but secret_key is a {mode} key")
+                    .with("public_mode", public_mode)
+                    .with("mode", mode),
+            );
         }
         Some(Self { is_live: mode == "live", publishable_key, secret_key, webhook_secrets })
     }

@@ -3,6 +3,7 @@
 //! Each message of UnionPay carries its certificate. The same authority certifies merchants, so the
 //! name in it is checked too.
 
+use agora_domain::ErrorText;
 use num_bigint::BigUint;
 use ring::digest::{SHA256, digest};
 
@@ -16,7 +17,7 @@ use crate::{
 
 /// The third of the parts between the `@` in the common name of UnionPay's certificates.
 const COMPANY: &str = "中国银联股份有限公司";
-const AUTHORITY: &str = "UnionPay's intermediate certificate, in PEM";
+const EXPECTED_AUTHORITY: &str = "expected UnionPay's intermediate certificate, in PEM";
 
 pub struct UnionpayKeys {
     pub merchant_id: String,
@@ -37,23 +38,27 @@ impl UnionpayKeys {
 
     pub fn read(reader: &mut KeyReader<'_>) -> Option<Self> {
         let merchant_id = reader.word("merchant_id");
-        let chain =
-            reader.parse("merchant_certificate", "the certificate of the .pfx file, in PEM", RsaCertificate::parse_all);
+        let chain = reader.parse(
+            "merchant_certificate",
+            "expected the certificate of the .pfx file, in PEM",
+            RsaCertificate::parse_all,
+        );
         let signer = reader.parse("merchant_private_key", RsaSigner::EXPECTED, RsaSigner::parse);
-        let authorities = reader.parse("ca_certificates", AUTHORITY, RsaCertificate::parse_all);
+        let authorities = reader.parse("ca_certificates", EXPECTED_AUTHORITY, RsaCertificate::parse_all);
 
         let signer = signer?;
         let Some(own) = chain?.into_iter().find(|certificate| signer.belongs_to(&certificate.key)) else {
             reader.fault(
                 "merchant_private_key",
-                "does not belong to merchant_certificate: take both from the same .pfx file",
+                ErrorText::new("does not belong to merchant_certificate: {advice}")
+                    .with("advice", "take both from the same .pfx file"),
             );
             return None;
         };
 
         let authorities = authorities?;
         if authorities.iter().all(|certificate| signer.belongs_to(&certificate.key)) {
-            reader.fault("ca_certificates", format!("expected {AUTHORITY}"));
+            reader.fault("ca_certificates", EXPECTED_AUTHORITY);
             return None;
         }
 
@@ -70,7 +75,7 @@ impl UnionpayKeys {
         let day = china_time(self.expires_ms).date();
         let fault = || KeyFault {
             field: "merchant_certificate".into(),
-            message: format!("expired on {day}: renew it at CFCA"),
+            message: ErrorText::new("expired on {date}: {advice}").with("date", day).with("advice", "renew it at CFCA"),
         };
         Vec::from_iter((self.expires_ms <= now_ms).then(fault))
     }

@@ -1,5 +1,6 @@
 //! The keys of a merchant at WeChat Pay, with which it signs, verifies and decrypts.
 
+use agora_domain::ErrorText;
 use base64::{Engine, prelude::BASE64_STANDARD};
 use http::HeaderMap;
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, Nonce, UnboundKey};
@@ -42,16 +43,19 @@ impl WechatKeys {
     pub fn read(reader: &mut KeyReader) -> Option<Self> {
         let app_id = reader.prefixed("app_id", &["wx", "ww"]);
         let merchant_id = reader.digits("merchant_id");
-        let certificate = reader.parse("merchant_certificate", "the content of apiclient_cert.pem", |text| {
+        let certificate = reader.parse("merchant_certificate", "expected the content of apiclient_cert.pem", |text| {
             RsaCertificate::parse_all(text)?.into_iter().next()
         });
         let private_key = reader.parse("merchant_private_key", RsaSigner::EXPECTED, RsaSigner::parse);
         let api_key =
-            reader.parse("api_v3_key", "32 characters", |text| UnboundKey::new(&AES_256_GCM, text.as_bytes()).ok());
+            reader.parse("api_v3_key", ErrorText::new("expected {count} characters").with("count", 32), |text| {
+                UnboundKey::new(&AES_256_GCM, text.as_bytes()).ok()
+            });
         let public_key_id = reader.prefixed("public_key_id", &["PUB_KEY_ID_"]);
         let public_key = reader.parse("public_key", RsaVerifier::EXPECTED, RsaVerifier::parse);
-        let platform_certificates =
-            reader.parse("platform_certificates", "certificates in PEM", RsaCertificate::parse_all).unwrap_or_default();
+        let platform_certificates = reader
+            .parse("platform_certificates", "expected certificates in PEM", RsaCertificate::parse_all)
+            .unwrap_or_default();
         match ["public_key_id", "public_key"].map(|field| reader.text(field)) {
             [Some(_), None] => reader.fault("public_key", "is required with public_key_id"),
             [None, Some(_)] => reader.fault("public_key_id", "is required with public_key"),
@@ -59,7 +63,8 @@ impl WechatKeys {
         }
         let (certificate, private_key) = (certificate?, private_key?);
         if !private_key.belongs_to(&certificate.key) {
-            let message = "does not belong to merchant_certificate: use apiclient_key.pem from the same download";
+            let message = ErrorText::new("does not belong to merchant_certificate: {advice}")
+                .with("advice", "use apiclient_key.pem from the same download");
             reader.fault("merchant_private_key", message);
         } else if public_key.as_ref().is_some_and(|key| private_key.belongs_to(key)) {
             reader.fault("public_key", "is the merchant's own key: use WeChat Pay's pub_key.pem");
@@ -81,7 +86,10 @@ impl WechatKeys {
         let platform_ms = self.platform_certificates.iter().map(|certificate| certificate.expires_ms).max();
         let fault = |(field, expires_ms, advice): (&str, Option<i64>, &str)| {
             let day = china_time(expires_ms.filter(|at_ms| *at_ms < now_ms)?).date();
-            Some(KeyFault { field: field.to_owned(), message: format!("expired on {day}: {advice}") })
+            Some(KeyFault {
+                field: field.to_owned(),
+                message: ErrorText::new("expired on {date}: {advice}").with("date", day).with("advice", advice),
+            })
         };
         let merchant = ("merchant_certificate", Some(self.certificate.expires_ms), "get a new one from WeChat Pay");
         let platform = ("platform_certificates", platform_ms, "remove it, and the shop downloads the current one");

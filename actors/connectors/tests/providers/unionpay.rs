@@ -61,7 +61,7 @@ async fn a_certificate_that_unionpay_does_not_accept_is_named() {
     let change = [("merchant_certificate", expired["merchant_certificate"].as_str())];
 
     let faults = key_faults(method(Brand::Unionpay), &changed_keys(&fake, change), NOW_MS);
-    assert!(faults[0].message.starts_with("expired on 2020"), "{faults:?}");
+    assert!(faults[0].message.to_string().starts_with("expired on 2020"), "{faults:?}");
     let checked = Setup::with_keys(Brand::Unionpay, change).provider.check_keys(NOW_MS).await;
     assert!(matches!(checked, Err(ProviderError::Keys(text)) if text.contains("merchant_certificate")));
 }

@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     check::{Check, FieldFault},
     document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction},
+    error_text::ErrorText,
     form,
     lengths::NAME_CHARS_MAX,
     people::{AuditTopic, Permission},
@@ -120,7 +121,7 @@ impl CheckedRule for CommissionSettings {
             check.wrong(
                 "/levels",
                 "WRONG_LENGTH",
-                format_args!("must have 1 to {COMMISSION_LEVELS_MAX} levels, has 0"),
+                ErrorText::new("must have 1 to {max} levels, has 0").with("max", COMMISSION_LEVELS_MAX),
             );
         }
         for (at, level) in check.list("/levels", &self.levels, COMMISSION_LEVELS_MAX) {

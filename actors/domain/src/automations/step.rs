@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     check::Check,
     document::DocumentId,
+    error_text::ErrorText,
     form,
     id::{Uid, id_pattern},
     order::ORDER_TAG_CHARS_MAX,
@@ -154,7 +155,11 @@ impl AutomationStep {
         ] {
             let is_own = self.action.fields().contains(&name);
             if is_own && !is_given && name != "translations" {
-                check.wrong(format_args!("{at}/{name}"), "REQUIRED", format_args!("missing field `{name}`"));
+                check.wrong(
+                    format_args!("{at}/{name}"),
+                    "REQUIRED",
+                    ErrorText::new("missing field `{name}`").with("name", name),
+                );
             }
             check.require(is_own || !is_given, format_args!("{at}/{name}"), "belongs to another action: remove it");
         }

@@ -8,6 +8,7 @@ use crate::{
     catalogue::{Category, Product},
     check::{Check, FieldFault},
     document::DocumentId,
+    error_text::ErrorText,
     id::PrefixedId,
     pricing::CheckedRule,
     shop::{ShopLanguage, WebLink},
@@ -48,10 +49,18 @@ fn check_text(check: &mut Check, at: &str, text: Option<&LookText>, is_line: boo
     let Some(LookText(versions)) = text else { return };
     if versions.len() > LookText::VERSIONS_MAX {
         let (max, count) = (LookText::VERSIONS_MAX, versions.len());
-        return check.wrong(at, "TOO_MANY", format_args!("must have at most {max}, has {count}"));
+        return check.wrong(
+            at,
+            "TOO_MANY",
+            ErrorText::new("must have at most {max}, has {count}").with("max", max).with("count", count),
+        );
     }
     if !versions.contains_key(LookText::DEFAULT) {
-        check.wrong(format_args!("{at}/default"), "REQUIRED", "missing field `default`");
+        check.wrong(
+            format_args!("{at}/default"),
+            "REQUIRED",
+            ErrorText::new("missing field `{name}`").with("name", "default"),
+        );
     }
     for (key, version) in versions {
         let at = format!("{at}/{}", key.replace('~', "~0").replace('/', "~1"));
@@ -61,7 +70,14 @@ fn check_text(check: &mut Check, at: &str, text: Option<&LookText>, is_line: boo
         } else if is_line {
             check.line(at, version, LINE_CHARS_MAX);
         } else if !(1..=TEXT_CHARS_MAX).contains(&count) {
-            check.wrong(at, "INVALID", format_args!("must have 1 to {TEXT_CHARS_MAX} characters, has {count}"));
+            check.wrong(
+                at,
+                "INVALID",
+                ErrorText::new("must have {min} to {max} characters, has {count}")
+                    .with("min", 1)
+                    .with("max", TEXT_CHARS_MAX)
+                    .with("count", count),
+            );
         }
     }
 }
@@ -73,10 +89,18 @@ fn check_entry(check: &mut Check, at: &str, entry: &MenuEntry) {
     let message = "must be a path such as /search, an https address, or the id of a page, category or product";
     check.require(target != Some(None), format_args!("{at}/link"), message);
     if entry.label.is_none() && matches!(target, None | Some(Some(LinkTarget::Web(_)))) {
-        check.wrong(format_args!("{at}/label"), "REQUIRED", "missing field `label`");
+        check.wrong(
+            format_args!("{at}/label"),
+            "REQUIRED",
+            ErrorText::new("missing field `{name}`").with("name", "label"),
+        );
     }
     if target.is_none() && entry.children.is_empty() && at != "/announcement" {
-        check.wrong(format_args!("{at}/link"), "REQUIRED", "missing field `link`");
+        check.wrong(
+            format_args!("{at}/link"),
+            "REQUIRED",
+            ErrorText::new("missing field `{name}`").with("name", "link"),
+        );
     }
 }
 
@@ -87,7 +111,11 @@ fn check_section(check: &mut Check, at: &str, section: &HomeSection) {
     check.list(format_args!("{at}/category_ids"), &section.category_ids, HomeSection::TILES_MAX);
     check.list(format_args!("{at}/product_ids"), &section.product_ids, HomeSection::TILES_MAX);
     if section.kind == SectionKind::Text && section.text.is_none() && section.heading.is_none() {
-        check.wrong(format_args!("{at}/text"), "REQUIRED", "missing field `text`");
+        check.wrong(
+            format_args!("{at}/text"),
+            "REQUIRED",
+            ErrorText::new("missing field `{name}`").with("name", "text"),
+        );
     }
 }
 
@@ -126,12 +154,16 @@ impl CheckedRule for ShopLook {
             check_section(&mut check, &format!("/sections/{row}"), section);
         }
         let tiles: usize = self.sections.iter().map(HomeSection::tile_count).sum();
-        let message = format!("must have at most {HOME_TILES_MAX} products and categories in all, has {tiles}");
+        let message = ErrorText::new("must have at most {max} products and categories in all, has {count}")
+            .with("max", HOME_TILES_MAX)
+            .with("count", tiles);
         check.require(tiles <= HOME_TILES_MAX, "/sections", message);
         check.list("/header_menu", &self.header_menu, Self::ENTRIES_MAX);
         check.list("/footer_menu", &self.footer_menu, Self::ENTRIES_MAX);
         let entries = self.entries();
-        let message = format!("must have at most {LINKS_MAX} links with the other menu, has {}", entries.len());
+        let message = ErrorText::new("must have at most {max} links with the other menu, has {count}")
+            .with("max", LINKS_MAX)
+            .with("count", entries.len());
         check.require(entries.len() <= LINKS_MAX, "/header_menu", message);
         for (at, entry) in entries.iter().take(LINKS_MAX) {
             check_entry(&mut check, at, entry);

@@ -8,7 +8,7 @@ use std::fmt;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{check::Check, form};
+use crate::{check::Check, error_text::ErrorText, form};
 
 /// Minimum contrast of text (WCAG 1.4.3).
 const TEXT_RATIO: u64 = 450;
@@ -154,10 +154,7 @@ impl LookColours {
             if ratio < needed {
                 let ratio = format!("{}.{:02}", ratio / 100, ratio % 100);
                 let (needed, nearest) = (needed / 100, colour.readable(other, needed));
-                let message = format!(
-                    "has a contrast of {ratio}:1 with {other_name}, and needs {needed}:1: \
-                     the nearest colour that passes is {nearest}"
-                );
+                let message = ErrorText::new("has a contrast of {ratio}:1 with {other}, and needs {needed}:1: the nearest colour that passes is {nearest}").with("ratio", ratio).with("other", other_name).with("needed", needed).with("nearest", nearest);
                 check.wrong(format_args!("/colours/{name}"), "INVALID", message);
             }
         }

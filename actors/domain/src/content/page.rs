@@ -11,6 +11,7 @@ use crate::{
     catalogue::{DescriptionFormat, slug_of},
     check::{Check, FieldFault},
     document::{AUDIT_LEVEL, DocumentBody, DocumentKind, ListKey, NoAction, TERMS_LEVEL},
+    error_text::ErrorText,
     form,
     lengths::NAME_CHARS_MAX,
     markdown::{RenderedText, render},
@@ -199,11 +200,16 @@ impl CheckedRule for Page {
         }
         for (at, body) in self.bodies() {
             if body.chars().count() > BODY_CHARS_MAX {
-                check.wrong(&at, "TOO_LONG", format_args!("must have at most {BODY_CHARS_MAX} characters"));
+                check.wrong(
+                    &at,
+                    "TOO_LONG",
+                    ErrorText::new("must have at most {max} characters").with("max", BODY_CHARS_MAX),
+                );
             }
             if let Some(prompt) = first_prompt(body).filter(|_| self.is_published()) {
                 let start: String = prompt.chars().take(PROMPT_SHOWN_CHARS_MAX).collect();
-                let message = format!("still has the prompt [[{start}]]: replace it, or save the page as a draft");
+                let message = ErrorText::new("still has the prompt {prompt}: replace it, or save the page as a draft")
+                    .with("prompt", format_args!("[[{start}]]"));
                 check.wrong(&at, "INVALID", message);
             }
         }

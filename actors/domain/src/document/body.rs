@@ -177,7 +177,7 @@ pub trait DocumentBody:
     // `DocumentRules::of` makes one for every kind.
     #[inline(never)]
     fn parse(text: &str) -> serde_json::Result<Self> {
-        from_json(text)
+        Ok(from_json(text)?)
     }
 
     /// Returns the content before the first change, if there is always exactly one document of this

@@ -9,6 +9,7 @@ use super::value::{FieldType, FieldValue, INTEGER_MAX, ValueRule};
 use crate::{
     check::{Check, FieldFault},
     document::{DocumentBody, DocumentKind, ListLimit, NoAction, TERMS_LEVEL},
+    error_text::ErrorText,
     form,
     lengths::NAME_CHARS_MAX,
     money::Currency,
@@ -221,7 +222,11 @@ impl OwnField {
             ("/surcharge", !self.surcharge.is_empty(), is_of_line, "of lines"),
             ("/personalises", self.personalises, is_of_line && is_entered, "of lines with the access BUYER"),
         ] {
-            check.require(is_possible || !is_used, at, format_args!("is only for fields {others}"));
+            check.require(
+                is_possible || !is_used,
+                at,
+                ErrorText::new("is only for fields {others}").with("others", others),
+            );
         }
 
         if let Some((min, max)) = limits {
@@ -232,12 +237,24 @@ impl OwnField {
                 _ => -INTEGER_MAX..=INTEGER_MAX,
             };
             let (lowest, highest) = allowed.clone().into_inner();
-            check.require(allowed.contains(&max), "/max", format_args!("must be from {lowest} to {highest}"));
-            check.require((lowest..=max).contains(&min), "/min", format_args!("must be from {lowest} to {max}"));
+            check.require(
+                allowed.contains(&max),
+                "/max",
+                ErrorText::new("must be from {min} to {max}").with("min", lowest).with("max", highest),
+            );
+            check.require(
+                (lowest..=max).contains(&min),
+                "/min",
+                ErrorText::new("must be from {min} to {max}").with("min", lowest).with("max", max),
+            );
         }
 
         let lacks_choices = self.kind.has_choices() && self.choices.is_empty();
-        check.require(!lacks_choices, "/choices", format_args!("must have 1 to {CHOICES_MAX} items"));
+        check.require(
+            !lacks_choices,
+            "/choices",
+            ErrorText::new("must have 1 to {max} items").with("max", CHOICES_MAX),
+        );
 
         let is_currency = |code: &String| code.parse::<Currency>().is_ok_and(|currency| currency.as_str() == code);
         let has_currencies = self.surcharge.keys().all(is_currency);

@@ -11,6 +11,7 @@ use super::{
 };
 use crate::{
     check::{Check, FIELD_ERRORS_MAX},
+    error_text::ErrorText,
     id::Uid,
 };
 
@@ -97,7 +98,7 @@ impl OwnFields {
 
         let bytes_max = if on == FieldOwner::Product { PRODUCT_VALUES_BYTES_MAX } else { VALUES_BYTES_MAX };
         if values != *stored && json!(values).to_string().len() > bytes_max {
-            check.wrong(at, "TOO_LONG", format_args!("must have at most {bytes_max} bytes"));
+            check.wrong(at, "TOO_LONG", ErrorText::new("must have at most {max} bytes").with("max", bytes_max));
         }
         values
     }

@@ -6,7 +6,7 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error};
 use serde_json::{Value, json};
 
-use crate::{check::Check, json_reader::from_json, media::PictureHash, time::Timestamp};
+use crate::{check::Check, error_text::ErrorText, json_reader::from_json, media::PictureHash, time::Timestamp};
 
 /// Precedes the key of a field in the name of a column or a filter.
 pub const FIELD_PREFIX: &str = "fields.";
@@ -214,22 +214,32 @@ impl ValueRule<'_> {
         None
     }
 
-    fn fault(&self, value: Option<&FieldValue>) -> Option<(&'static str, String)> {
+    fn fault(&self, value: Option<&FieldValue>) -> Option<(&'static str, ErrorText)> {
         let (min, max) = self.limits().unwrap_or_default();
-        let require = |is_valid: bool, message: &str| (!is_valid).then(|| ("INVALID", message.to_owned()));
-        let expected = |what: &str| Some(("WRONG_TYPE", format!("expected {what}")));
+        let require = |is_valid: bool, message: &'static str| (!is_valid).then(|| ("INVALID", message.into()));
+        let wrong_type = |message: &'static str| Some(("WRONG_TYPE", message.into()));
 
         match (self.kind, value) {
             (FieldType::Text, Some(FieldValue::Text(text))) => {
                 let count = i64::try_from(text.chars().count()).unwrap_or(i64::MAX);
                 if !(min..=max).contains(&count) {
-                    return Some(("WRONG_LENGTH", format!("must have {min} to {max} characters, has {count}")));
+                    return Some((
+                        "WRONG_LENGTH",
+                        ErrorText::new("must have {min} to {max} characters, has {count}")
+                            .with("min", min)
+                            .with("max", max)
+                            .with("count", count),
+                    ));
                 }
                 let is_allowed = |sign: char| !sign.is_control() || (self.multiline && matches!(sign, '\n' | '\t'));
                 require(text.chars().all(is_allowed), "must have no control characters")
             }
-            (FieldType::Integer, Some(FieldValue::Integer(number))) => (!(min..=max).contains(number))
-                .then(|| ("OUT_OF_RANGE", format!("must be a whole number from {min} to {max}"))),
+            (FieldType::Integer, Some(FieldValue::Integer(number))) => (!(min..=max).contains(number)).then(|| {
+                (
+                    "OUT_OF_RANGE",
+                    ErrorText::new("must be a whole number from {min} to {max}").with("min", min).with("max", max),
+                )
+            }),
             (FieldType::Boolean, Some(FieldValue::Boolean(_))) => None,
             (FieldType::Date, Some(FieldValue::Text(day))) => require(is_day(day), "must be a day such as 2027-01-31"),
             (FieldType::Choice, Some(chosen @ FieldValue::Text(_)))
@@ -241,10 +251,12 @@ impl ValueRule<'_> {
                 let is_hash = PictureHash::parse(text).is_some_and(|hash| hash.to_string() == *text);
                 require(is_hash, "must be a hash of 64 hexadecimal digits")
             }
-            (FieldType::Integer, _) => expected("a whole number"),
-            (FieldType::Boolean, _) => expected("true or false"),
-            (FieldType::Choices, _) => expected("an array of strings"),
-            (FieldType::Text | FieldType::Date | FieldType::Choice | FieldType::Picture, _) => expected("a string"),
+            (FieldType::Integer, _) => wrong_type("expected a whole number"),
+            (FieldType::Boolean, _) => wrong_type("expected true or false"),
+            (FieldType::Choices, _) => wrong_type("expected an array of strings"),
+            (FieldType::Text | FieldType::Date | FieldType::Choice | FieldType::Picture, _) => {
+                wrong_type("expected a string")
+            }
         }
     }
 }

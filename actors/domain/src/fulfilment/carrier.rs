@@ -6,6 +6,8 @@ use std::{fmt, str::FromStr};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::error_text::ErrorText;
+
 /// Maximum number of characters in the name of a carrier.
 const CARRIER_CHARS_MAX: usize = 40;
 /// Maximum number of letters and digits in a tracking number. The longest in use have 34.
@@ -50,10 +52,6 @@ const fn known([code, name, chinese_name, kuaidi100_code]: [&'static str; 4]) ->
 #[schemars(inline, description = "")]
 pub struct CarrierCode(String);
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("must name a carrier in 1 to {CARRIER_CHARS_MAX} characters, such as sf, dhl or manual")]
-pub struct BadCarrier;
-
 impl CarrierCode {
     /// Returns the code of a parcel that no carrier has.
     pub(super) fn manual() -> Self {
@@ -94,12 +92,13 @@ impl CarrierCode {
 }
 
 impl FromStr for CarrierCode {
-    type Err = BadCarrier;
+    type Err = ErrorText;
 
-    fn from_str(text: &str) -> Result<Self, BadCarrier> {
+    fn from_str(text: &str) -> Result<Self, ErrorText> {
         let text = narrow(text).collect::<String>().split_whitespace().collect::<Vec<_>>().join(" ").to_lowercase();
         if !(1..=CARRIER_CHARS_MAX).contains(&text.chars().count()) || text.contains(char::is_control) {
-            return Err(BadCarrier);
+            return Err(ErrorText::new("must name a carrier in 1 to {max} characters, such as sf, dhl or manual")
+                .with("max", CARRIER_CHARS_MAX));
         }
         let given = brand(&text);
         let known = KNOWN_CARRIERS.iter().find(|carrier| {
@@ -124,10 +123,6 @@ fn brand(name: &str) -> String {
 #[schemars(inline, description = "")]
 pub struct TrackingNo(String);
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("must be one number of 1 to {TRACKING_NO_CHARS_MAX} Latin letters and digits; spaces and hyphens are ignored")]
-pub struct BadTrackingNo;
-
 impl TrackingNo {
     pub fn as_str(&self) -> &str {
         &self.0
@@ -140,14 +135,17 @@ impl TrackingNo {
 }
 
 impl FromStr for TrackingNo {
-    type Err = BadTrackingNo;
+    type Err = ErrorText;
 
-    fn from_str(text: &str) -> Result<Self, BadTrackingNo> {
+    fn from_str(text: &str) -> Result<Self, ErrorText> {
         let is_separator =
             |c: char| c.is_whitespace() || matches!(c, '-' | '\u{2010}'..='\u{2015}' | '\u{2212}' | 'ー');
         let number: String = narrow(text).filter(|c| !is_separator(*c)).collect();
         if !(1..=TRACKING_NO_CHARS_MAX).contains(&number.len()) || !number.chars().all(|c| c.is_ascii_alphanumeric()) {
-            return Err(BadTrackingNo);
+            return Err(ErrorText::new(
+                "must be one number of 1 to {max} Latin letters and digits; spaces and hyphens are ignored",
+            )
+            .with("max", TRACKING_NO_CHARS_MAX));
         }
         Ok(Self(number.to_ascii_uppercase()))
     }
@@ -184,7 +182,7 @@ mod tests {
             assert_eq!(text.parse::<TrackingNo>().unwrap().as_str(), "SF1234");
         }
         for text in ["", " - ", "7.73E+14", "SF1,SF2", "单号1", "١٢٣", &"1".repeat(41)] {
-            assert_eq!(text.parse::<TrackingNo>(), Err(BadTrackingNo), "{text}");
+            assert!(text.parse::<TrackingNo>().is_err(), "{text}");
         }
     }
 

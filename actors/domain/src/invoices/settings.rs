@@ -8,6 +8,7 @@ use crate::{
     address::Address,
     check::{Check, FieldFault},
     document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction, TERMS_LEVEL},
+    error_text::ErrorText,
     form,
     lengths::NAME_CHARS_MAX,
     pricing::CheckedRule,
@@ -183,7 +184,9 @@ impl CheckedRule for InvoiceSettings {
             check.require(
                 fits,
                 at,
-                format_args!("must fit into {BLOCK_LINES_MAX} lines and {BLOCK_CHARS_MAX} characters"),
+                ErrorText::new("must fit into {lines} lines and {max} characters")
+                    .with("lines", BLOCK_LINES_MAX)
+                    .with("max", BLOCK_CHARS_MAX),
             );
         }
         for (at, part) in self.address_parts() {
@@ -202,7 +205,8 @@ impl CheckedRule for InvoiceSettings {
             check.require(
                 is_valid,
                 at,
-                format_args!("must be up to {PREFIX_CHARS_MAX} of A-Z a-z 0-9 - _ / and not end in a digit"),
+                ErrorText::new("must be up to {max} of A-Z a-z 0-9 - _ / and not end in a digit")
+                    .with("max", PREFIX_CHARS_MAX),
             );
         }
         for (row, rate) in self.exchange_rates.iter().flatten().enumerate() {

@@ -87,6 +87,6 @@ impl CountryRequest {
     /// # Errors
     /// The text is no such request.
     pub fn parse(text: &str) -> serde_json::Result<Self> {
-        from_json(text)
+        Ok(from_json(text)?)
     }
 }

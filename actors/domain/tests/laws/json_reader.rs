@@ -4,6 +4,7 @@ use std::{collections::BTreeMap, fmt::Debug};
 
 use agora_domain::{
     Uid,
+    json_error::JsonFault,
     json_reader::{JsonReader, from_json},
 };
 use proptest::prelude::*;
@@ -70,7 +71,7 @@ fn json_within_texts_does_not_overflow_the_stack() {
     }
 
     assert!(from_json::<Value>(&text).unwrap_err().to_string().contains("is reserved"));
-    assert!(from_json::<Sample>(&format!(r#"{{"ignored":{text},}}"#)).unwrap_err().is_syntax());
+    assert_eq!(from_json::<Sample>(&format!(r#"{{"ignored":{text},}}"#)).unwrap_err().fault(), JsonFault::Syntax);
     // The attributes of a product may have any name.
     from_json::<BTreeMap<String, u8>>(r#"{"$serde_json::private::RawValue":1}"#).unwrap();
 }
@@ -92,10 +93,25 @@ fn an_error_has_its_path() {
     }
 }
 
+#[test]
+fn an_error_has_its_fault() {
+    for (right, wrong, fault) in [
+        ("\"id\"", "\"di\"", JsonFault::MissingField("id")),
+        ("\"ignored\"", "\"id\"", JsonFault::DuplicateField("id")),
+        ("255}", "256}", JsonFault::WrongValue),
+        ("255}", "1e999}", JsonFault::NumberOutOfRange),
+        ("-0.5", "-1e99999999999", JsonFault::NumberOutOfRange),
+        ("255}", "1e}", JsonFault::Syntax),
+        ("255}", "255x}", JsonFault::Syntax),
+    ] {
+        assert_eq!(from_json::<Sample>(&SAMPLE.replace(right, wrong)).unwrap_err().fault(), fault, "{wrong}");
+    }
+}
+
 proptest! {
     #[test]
     fn any_sequence_of_tokens_has_the_same_value_or_error(text in r#"([\[\]{},: ]|"a"|"a":|"\\n"|-?[01]|null|true){0,8}"#) {
         let shown = |result: serde_json::Result<Value>| result.map_err(|error| error.to_string());
-        prop_assert_eq!(shown(from_json(&text)), shown(serde_json::from_str(&text)));
+        prop_assert_eq!(shown(from_json(&text).map_err(Into::into)), shown(serde_json::from_str(&text)));
     }
 }

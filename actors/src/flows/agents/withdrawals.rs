@@ -9,6 +9,7 @@ use agora_domain::{
     buyers::Customer,
     document::{CodedRefusal, DocumentBody, DocumentId, DocumentOperation, DocumentRequest, RefusalCode},
     id::PrefixedId,
+    json_error::JsonError,
     json_reader::from_json,
     ledger::{LedgerAccount, Leg},
     people::Actor,
@@ -29,7 +30,7 @@ use crate::{
 };
 
 pub(crate) async fn request(checkout: &Checkout<'_>, request: &DocumentRequest) -> FlowResult<Decided> {
-    let unreadable = |error: serde_json::Error| failed(error.to_string());
+    let unreadable = |error: JsonError| failed(error.to_string());
     match (request.id, &request.operation) {
         (None, DocumentOperation::Create(new)) => create(checkout, from_json(new).map_err(unreadable)?).await,
         (Some(id), DocumentOperation::Perform(step)) => {

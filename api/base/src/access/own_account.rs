@@ -2,7 +2,7 @@
 //! of others do not exist.
 
 use agora_actors::Consistency;
-use agora_domain::{AccountId, Order, OrderId, id::PrefixedId};
+use agora_domain::{AccountId, ErrorText, Order, OrderId, id::PrefixedId};
 
 use crate::{
     access::{auth::Principal, identity::read},
@@ -51,7 +51,11 @@ impl Call {
         let Some(id) = check.id::<AccountId>(format_args!("/account_id"), text) else { return Ok(None) };
         let rows = read(&self.api, Consistency::Linearizable, None).await?;
         if rows.account(id)?.is_none() {
-            check.wrong(format_args!("/account_id"), "NOT_FOUND", format_args!("is not an account: {id}"));
+            check.wrong(
+                format_args!("/account_id"),
+                "NOT_FOUND",
+                ErrorText::new("is not an account: {id}").with("id", id),
+            );
         }
         Ok(Some(id))
     }

@@ -13,7 +13,7 @@ mod write;
 
 use std::sync::OnceLock;
 
-use agora_domain::{json_reader::from_json, pricing::CheckedRule};
+use agora_domain::{json_error::JsonError, json_reader::from_json, pricing::CheckedRule};
 use schemars::JsonSchema;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -29,7 +29,7 @@ use crate::{components::DeriveSchema, response::problem::ApiResult};
 pub struct Form<T> {
     schema: OnceLock<Value>,
     derive: DeriveSchema,
-    parse: fn(&str) -> serde_json::Result<T>,
+    parse: fn(&str) -> Result<T, JsonError>,
     checked: Checked<T>,
     pub check_change: CheckChange<T>,
 }

@@ -77,7 +77,7 @@ impl RuleReader<'_> {
     }
 
     fn object(&mut self, at: &str, schema: &Value, given: &Value, stored: &Value) -> ApiResult<Value> {
-        let Some(given) = given.as_object() else { return Ok(self.wrong_type(at, "an object")) };
+        let Some(given) = given.as_object() else { return Ok(self.wrong_type(at, "expected an object")) };
         let names = texts(&schema[ORDER_KEYWORD]);
         if let Some(unknown) = given.keys().find(|name| !names.contains(&name.as_str())) {
             return Err(self.unknown_field(at, unknown, &names));
@@ -96,7 +96,7 @@ impl RuleReader<'_> {
                 None if stored.is_object() => stored.get(name).cloned(),
                 Some(Value::Null) if keeps_null => Some(Value::Null),
                 None | Some(Value::Null) if required.contains(&name) => {
-                    self.wrong(&at, "REQUIRED", format_args!("missing field `{name}`"));
+                    self.wrong(&at, "REQUIRED", ErrorText::new("missing field `{name}`").with("name", name));
                     None
                 }
                 None | Some(Value::Null) => self.default(&at, field, &content)?,
@@ -104,7 +104,11 @@ impl RuleReader<'_> {
                 Some(value) => Some(self.value(&at, field, value, before)?),
             };
             if FormMark::Fixed.is_on(not_null(field)) && stored.is_object() && value.as_ref() != Some(before) {
-                self.wrong(&at, "INVALID", format_args!("is {before} and cannot be changed: create another rule"));
+                self.wrong(
+                    &at,
+                    "INVALID",
+                    ErrorText::new("is {before} and cannot be changed: create another rule").with("before", before),
+                );
             }
             content.extend(value.map(|value| (name.to_owned(), value)));
         }
@@ -130,15 +134,15 @@ impl RuleReader<'_> {
             ("object", _) => self.object(at, schema, given, stored),
             ("array", _) => self.list(at, &schema["items"], given),
             ("boolean", Value::Bool(_)) => Ok(given.clone()),
-            ("boolean", _) => Ok(self.wrong_type(at, "true or false")),
+            ("boolean", _) => Ok(self.wrong_type(at, "expected true or false")),
             ("integer", _) => Ok(self.whole(at, schema, given)),
             (_, Value::String(text)) => self.text(at, schema, text),
-            _ => Ok(self.wrong_type(at, "a string")),
+            _ => Ok(self.wrong_type(at, "expected a string")),
         }
     }
 
     fn whole(&mut self, at: &str, schema: &Value, given: &Value) -> Value {
-        let Ok(number) = Whole::deserialize(given) else { return self.wrong_type(at, "a whole number") };
+        let Ok(number) = Whole::deserialize(given) else { return self.wrong_type(at, "expected a whole number") };
 
         // Narrower types state their range, so the number fits into its field.
         let min = schema["minimum"].as_i64().unwrap_or(i32::MIN.into());
@@ -171,14 +175,22 @@ impl RuleReader<'_> {
         if FormMark::Language.is_on(schema) {
             self.check.language(here, "INVALID", text, self.languages);
         } else if !choices.is_empty() && !choices.contains(&text) {
-            self.wrong(at, "INVALID", format_args!("must be one of {}", choices.join(", ")));
+            self.wrong(at, "INVALID", ErrorText::new("must be one of {values}").with("values", choices.join(", ")));
         } else if let Some(prefix) = id_prefix(schema) {
             match text.strip_prefix(prefix).and_then(|bare| bare.parse().ok()) {
-                None => self.wrong(at, "INVALID_ID", format_args!("must be an id that begins with {prefix}")),
+                None => self.wrong(
+                    at,
+                    "INVALID_ID",
+                    ErrorText::new("must be an id that begins with {prefix}").with("prefix", prefix),
+                ),
                 Some(_) if FormMark::AnyId.is_on(schema) => {}
                 Some(id) => {
                     if let Some(kind) = self.missing_kind(prefix, id)? {
-                        self.wrong(at, "NOT_FOUND", format_args!("{kind} {text} does not exist"));
+                        self.wrong(
+                            at,
+                            "NOT_FOUND",
+                            ErrorText::new("{what} does not exist").with("what", format_args!("{kind} {text}")),
+                        );
                     }
                 }
             }
@@ -199,12 +211,14 @@ impl RuleReader<'_> {
     }
 
     fn list(&mut self, at: &str, item: &Value, given: &Value) -> ApiResult<Value> {
-        let Some(given) = given.as_array() else { return Ok(self.wrong_type(at, "an array")) };
+        let Some(given) = given.as_array() else { return Ok(self.wrong_type(at, "expected an array")) };
         if given.len() > LIST_ITEMS_MAX {
             self.wrong(
                 at,
                 "TOO_MANY",
-                format_args!("has {} items, and no list may have more than {LIST_ITEMS_MAX}", given.len()),
+                ErrorText::new("has {count} items, and no list may have more than {max}")
+                    .with("count", given.len())
+                    .with("max", LIST_ITEMS_MAX),
             );
             return Ok(Value::Null);
         }
@@ -216,7 +230,7 @@ impl RuleReader<'_> {
     }
 
     fn by_code(&mut self, at: &str, item: &Value, given: &Value) -> ApiResult<Value> {
-        let Some(given) = given.as_object() else { return Ok(self.wrong_type(at, "an object")) };
+        let Some(given) = given.as_object() else { return Ok(self.wrong_type(at, "expected an object")) };
         let mut content = Map::new();
         // One more than any rule may have, so that the domain reports a longer object.
         for (code, given) in given.iter().take(LIST_ITEMS_MAX + 1) {
@@ -228,7 +242,7 @@ impl RuleReader<'_> {
 
     /// The texts of a removed language stay until a request removes them.
     fn by_language(&mut self, at: &str, item: &Value, given: &Value, stored: &Value) -> ApiResult<Value> {
-        let Some(given) = given.as_object() else { return Ok(self.wrong_type(at, "an object")) };
+        let Some(given) = given.as_object() else { return Ok(self.wrong_type(at, "expected an object")) };
         let tags: Vec<&str> = self.languages.iter().map(ShopLanguage::tag).collect();
         let mut given = Vec::from_iter(given);
         given.sort_by_key(|(tag, _)| ShopLanguage::parse(tag));
@@ -247,12 +261,12 @@ impl RuleReader<'_> {
 
     fn unknown_field(&self, at: &str, unknown: &str, names: &[&str]) -> Box<Problem> {
         let at = format!("{}{at}{}", self.root, pointer_step(unknown));
-        let message = format!("unknown field, expected one of {}", names.join(", "));
+        let message = ErrorText::new("unknown field, expected one of {values}").with("values", names.join(", "));
         Problem::of_errors(Code::UnknownField, vec![FieldError::body(at, "UNKNOWN_FIELD", message)])
     }
 
-    fn wrong_type(&mut self, at: &str, expected: &str) -> Value {
-        self.wrong(at, "WRONG_TYPE", format_args!("expected {expected}"));
+    fn wrong_type(&mut self, at: &str, message: &'static str) -> Value {
+        self.wrong(at, "WRONG_TYPE", message);
         Value::Null
     }
 }

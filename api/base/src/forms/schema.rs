@@ -2,7 +2,10 @@
 
 use std::{marker::PhantomData, sync::OnceLock};
 
-use agora_domain::form::{FormMark, name_released_languages};
+use agora_domain::{
+    form::{FormMark, name_released_languages},
+    json_error::{JsonError, JsonFault},
+};
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde_json::{Value, json};
 
@@ -117,7 +120,7 @@ fn remove(schema: &mut Value, keyword: &str) {
 }
 
 /// Returns the error of parsing a text as the struct of a form.
-type Probe<'a> = &'a dyn Fn(&str) -> Option<serde_json::Error>;
+type Probe<'a> = &'a dyn Fn(&str) -> Option<JsonError>;
 
 /// Returns the schema of [`NewBody`], with the order of all fields.
 pub(super) fn for_reader<'a>(cache: &'a OnceLock<Value>, derive: DeriveSchema, probe: Probe<'_>) -> &'a Value {
@@ -148,8 +151,12 @@ fn add_order(schema: &mut Value, probe: Probe<'_>) {
     }
 
     let mut names: Vec<String> = fields.keys().cloned().collect();
-    let message = probe(r#"{"":0}"#).map(|error| error.to_string()).unwrap_or_default();
-    let declared: Vec<&str> = message.split('`').chain(texts(&schema["required"])).collect();
+    let mut declared = match probe(r#"{"":0}"#).map(|error| error.fault()) {
+        Some(JsonFault::UnknownField { known }) => known.to_vec(),
+        Some(JsonFault::MissingField(name)) => vec![name],
+        _ => Vec::new(),
+    };
+    declared.extend(texts(&schema["required"]));
     names.sort_by_key(|name| declared.iter().position(|one| one == name).unwrap_or(usize::MAX));
     schema[ORDER_KEYWORD] = names.into();
 }

@@ -1,6 +1,7 @@
 //! A redirect that the merchant has entered for an address at which the storefront has no page.
 
 use agora_domain::{
+    ErrorText,
     check::{Check, FieldFault},
     document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction},
     form,
@@ -94,7 +95,9 @@ impl CheckedRule for Redirect {
             let is_page = FIXED_PAGES.contains(&path) && (path != "/" || count == 0);
             let is_taken = is_page || NODE_PATHS.contains(&path) || path.starts_with("/api/");
             check.require(!is_taken, "/from", "must not be an address that the shop itself uses");
-            let message = format!("must have at most {KEY_PARAMETERS_MAX} parameters, has {count}");
+            let message = ErrorText::new("must have at most {max} parameters, has {count}")
+                .with("max", KEY_PARAMETERS_MAX)
+                .with("count", count);
             check.require(count <= KEY_PARAMETERS_MAX, "/from", message);
         }
         check.faults

@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 
 use agora_domain::{
+    ErrorText,
     check::{Check, FieldFault},
     document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction},
     messages::Medium,
@@ -97,7 +98,13 @@ impl NotificationTemplate {
         let chars_max = if is_body { Self::BODY_CHARS_MAX } else { Self::LINE_CHARS_MAX };
         let chars = text.chars().count();
         if chars > chars_max {
-            check.wrong(at, "WRONG_LENGTH", format_args!("must have at most {chars_max} characters, has {chars}"));
+            check.wrong(
+                at,
+                "WRONG_LENGTH",
+                ErrorText::new("must have at most {max} characters, has {count}")
+                    .with("max", chars_max)
+                    .with("count", chars),
+            );
             return;
         }
         let is_plain = text.chars().all(|sign| !sign.is_control() || (is_body && matches!(sign, '\n' | '\t')));
@@ -115,15 +122,32 @@ impl NotificationTemplate {
         known.extend((is_body && has_link_variable(self.scene, self.medium)).then_some(LINK_VARIABLE));
         let list = known.join(", ");
         let Some(parsed) = TemplateText::parse(text) else {
-            check.wrong(at, "INVALID", format_args!("has unclosed braces: write {{{{variable}}}} with one of {list}"));
+            check.wrong(
+                at,
+                "INVALID",
+                ErrorText::new("has unclosed braces: write {example} with one of {list}")
+                    .with("example", "{{variable}}")
+                    .with("list", list),
+            );
             return;
         };
         if let Some((name, _)) = parsed.variables.iter().find(|(name, _)| !known.contains(name)) {
             let is_button = *name == LINK_VARIABLE && self.medium == Medium::Email;
             let advice = if is_button { "; each e-mail has its link as a button" } else { "" };
-            check.wrong(at, "INVALID", format_args!("has the unknown variable {name}: use one of {list}{advice}"));
+            check.wrong(
+                at,
+                "INVALID",
+                ErrorText::new("has the unknown variable {name}: use one of {list}")
+                    .with("name", name)
+                    .with("list", format_args!("{list}{advice}")),
+            );
         } else {
-            check.require(parsed.keeps_link_apart(), at, "must have a space or a line break on each side of {{link}}");
+            check.require(
+                parsed.keeps_link_apart(),
+                at,
+                ErrorText::new("must have a space or a line break on each side of {variable}")
+                    .with("variable", "{{link}}"),
+            );
         }
     }
 
@@ -142,7 +166,9 @@ impl NotificationTemplate {
             check.wrong(at, "REQUIRED", "is required for WECHAT, and with parameters");
         }
         if count > Self::PARAMETERS_MAX {
-            let message = format!("must have at most {}, has {count}", Self::PARAMETERS_MAX);
+            let message = ErrorText::new("must have at most {max}, has {count}")
+                .with("max", Self::PARAMETERS_MAX)
+                .with("count", count);
             check.wrong("/parameters", "TOO_MANY", message);
         } else if count == 0 && self.medium == Medium::Wechat {
             check.wrong("/parameters", "REQUIRED", "must have the fields of WeChat's template, such as thing1");
@@ -154,7 +180,8 @@ impl NotificationTemplate {
             if is_word && (1..=Self::NAME_BYTES_MAX).contains(&name.len()) {
                 self.check_text(check, &format!("/parameters/{name}"), text, false);
             } else {
-                let message = format!("must have names of 1 to {} letters, digits and _", Self::NAME_BYTES_MAX);
+                let message = ErrorText::new("must have names of 1 to {max} letters, digits and _")
+                    .with("max", Self::NAME_BYTES_MAX);
                 check.wrong("/parameters", "INVALID", message);
             }
         }
@@ -166,7 +193,11 @@ impl CheckedRule for NotificationTemplate {
         let mut check = Check::default();
         let media = Self::media_of(self.scene);
         let names = media.iter().map(|medium| medium.as_str()).collect::<Vec<_>>().join(", ");
-        check.require(media.contains(&self.medium), "/medium", format_args!("must be one of {names} for this scene"));
+        check.require(
+            media.contains(&self.medium),
+            "/medium",
+            ErrorText::new("must be one of {values} for this scene").with("values", names),
+        );
         let texts = [
             ("/subject", &self.subject, Self::has_subject(self.medium), false),
             ("/body", &self.body, !self.medium.is_mini_program(), true),
@@ -175,7 +206,11 @@ impl CheckedRule for NotificationTemplate {
             if is_used && text.trim().is_empty() {
                 check.wrong(at, "REQUIRED", "must not be empty");
             }
-            check.require(is_used || text.is_empty(), at, format_args!("is not used by {}", self.medium.as_str()));
+            check.require(
+                is_used || text.is_empty(),
+                at,
+                ErrorText::new("is not used by {medium}").with("medium", self.medium.as_str()),
+            );
             self.check_text(&mut check, at, text, is_body);
         }
         if matches!(self.scene, Scene::SignInCode | Scene::GiftCardIssued) {

@@ -1,6 +1,7 @@
 //! The parameter `as_of`: a point of the shop's past, given as a log index, a time or a day.
 
 use agora_actors::{ReadView, read::ShopPast, spawn_blocking};
+use agora_domain::ErrorText;
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -89,21 +90,25 @@ pub fn read(call: &Call, view: &ReadView, zone: &ShopZone) -> ApiResult<Option<A
 /// # Errors
 /// 400 for any other text, for an index after that of `view`, and for the future.
 pub fn parse(text: &str, view: &ReadView, zone: &ShopZone, now_ms: i64) -> ApiResult<AsOf> {
-    let invalid = |code: &'static str, message: String| Problem::invalid(FieldError::parameter("as_of", code, message));
+    let invalid =
+        |code: &'static str, message: ErrorText| Problem::invalid(FieldError::parameter("as_of", code, message));
     if let Ok(index) = text.parse::<u64>() {
         if index > view.index() {
-            return Err(invalid("OUT_OF_RANGE", format!("as_of must be a log index up to {}", view.index())));
+            return Err(invalid(
+                "OUT_OF_RANGE",
+                ErrorText::new("as_of must be a log index up to {max}").with("max", view.index()),
+            ));
         }
         return Ok(AsOf { index, time_ms: log_time(view, index)? });
     }
     // An unescaped `+` of an offset arrives as a space.
     let Some((first_ms, after_ms)) = zone.period(text).or_else(|| zone.period(&text.replace(' ', "+"))) else {
         let message = "as_of must be a log index, a day such as 2026-11-20, or a time in RFC 3339";
-        return Err(invalid("INVALID", message.to_owned()));
+        return Err(invalid("INVALID", message.into()));
     };
     let present_ms = now_ms.max(view.state().log_time_ms);
     if first_ms > present_ms {
-        return Err(invalid("OUT_OF_RANGE", "as_of must not be in the future".to_owned()));
+        return Err(invalid("OUT_OF_RANGE", "as_of must not be in the future".into()));
     }
     let time_ms = (after_ms - 1).min(present_ms);
     Ok(AsOf { index: view.index_at(time_ms)?, time_ms })

@@ -1,9 +1,13 @@
 //! Request bodies: bounded in size, time and number, then deserialized directly into a type,
 //! without a JSON tree in between.
 
-use std::time::Duration;
+use std::{fmt::Display, time::Duration};
 
-use agora_domain::json_reader::{JsonReader, from_json};
+use agora_domain::{
+    ErrorText,
+    json_error::{JsonError, JsonFault},
+    json_reader::{JsonReader, from_json},
+};
 use bytes::{Bytes, BytesMut};
 use http_body_util::{BodyExt, LengthLimitError, Limited};
 use schemars::JsonSchema;
@@ -70,7 +74,9 @@ pub async fn receive(
             let part = match frame {
                 Ok(frame) => frame.into_data().unwrap_or_default(),
                 Err(error) if error.is::<LengthLimitError>() => return Err(too_large()),
-                Err(error) => return Err(malformed(format!("the body is incomplete: {error}"))),
+                Err(error) => {
+                    return Err(malformed(ErrorText::new("the body is incomplete: {error}").with("error", error)));
+                }
             };
             whole = joined(whole, part);
             // Without a declared length the body may grow up to the limit, so the whole limit is reserved.
@@ -139,10 +145,10 @@ pub fn parse<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> ApiResult<T> {
 /// Every body is an object, also where its type would accept another value.
 fn object_reader(bytes: &[u8]) -> ApiResult<JsonReader<'_>> {
     if bytes.is_empty() {
-        return Err(malformed("a JSON body is required".to_owned()));
+        return Err(malformed("a JSON body is required".into()));
     }
 
-    let text = str::from_utf8(bytes).map_err(|error| malformed(format!("invalid JSON: {error}")))?;
+    let text = str::from_utf8(bytes).map_err(invalid_json)?;
     let mut reader = JsonReader::new(text);
     if !text.trim_ascii_start().starts_with('{') {
         reader.read::<Nothing>().map_err(|error| explain(&reader, &error))?;
@@ -169,31 +175,30 @@ pub fn fields_if_any(bytes: &[u8], quoted_names: &[&str]) -> Option<Map<String, 
 #[serde(deny_unknown_fields)]
 pub struct Nothing {}
 
-fn explain(reader: &JsonReader<'_>, error: &serde_json::Error) -> Box<Problem> {
-    let text = error.to_string();
-    let is_number_range = text.starts_with("number out of range");
-    if !error.is_data() && !is_number_range {
-        return malformed(format!("invalid JSON: {text}"));
-    }
+fn explain(reader: &JsonReader<'_>, error: &JsonError) -> Box<Problem> {
+    let at: String = reader.error_path().map(pointer_step).collect();
+    let words = ErrorText::verbatim(shown(&error.to_string()));
 
-    let mut at: String = reader.error_path().map(pointer_step).collect();
-    let message = shown(if is_number_range { strip_place(&text) } else { &text });
-    if message.starts_with("unknown field") {
-        return Problem::of_errors(Code::UnknownField, vec![FieldError::body(at, "UNKNOWN_FIELD", message)]);
-    }
-    if let Some(field) = message.strip_prefix("missing field `").and_then(|rest| rest.strip_suffix('`')) {
-        at = format!("{at}/{field}");
-        return Problem::invalid(FieldError::body(at, "REQUIRED", message));
-    }
-    if let Some(field) = message.strip_prefix("duplicate field `").and_then(|rest| rest.strip_suffix('`')) {
-        at = format!("{at}/{field}");
-        return Problem::invalid(FieldError::body(at, "DUPLICATE", message));
-    }
-    let code = if is_number_range { "OUT_OF_RANGE" } else { "WRONG_TYPE" };
-    Problem::invalid(FieldError::body(at, code, message))
+    Problem::invalid(match error.fault() {
+        JsonFault::Syntax => return invalid_json(error),
+        JsonFault::UnknownField { .. } => {
+            return Problem::of_errors(Code::UnknownField, vec![FieldError::body(at, "UNKNOWN_FIELD", words)]);
+        }
+        JsonFault::MissingField(name) => {
+            let message = ErrorText::new("missing field `{name}`").with("name", name);
+            FieldError::body(format!("{at}/{name}"), "REQUIRED", message)
+        }
+        JsonFault::DuplicateField(name) => FieldError::body(format!("{at}/{name}"), "DUPLICATE", words),
+        JsonFault::NumberOutOfRange => FieldError::body(at, "OUT_OF_RANGE", "number out of range"),
+        JsonFault::WrongValue => FieldError::body(at, "WRONG_TYPE", words),
+    })
 }
 
-fn malformed(message: String) -> Box<Problem> {
+fn invalid_json(error: impl Display) -> Box<Problem> {
+    malformed(ErrorText::new("invalid JSON: {error}").with("error", error))
+}
+
+fn malformed(message: ErrorText) -> Box<Problem> {
     Problem::of_errors(Code::MalformedJson, vec![FieldError::body("", "MALFORMED_JSON", message)])
 }
 
@@ -203,11 +208,6 @@ fn shown(message: &str) -> String {
         Some((end, _)) => format!("{}…", &message[..end]),
         None => message.to_owned(),
     }
-}
-
-/// Removes the line and column that `serde_json` appends; the JSON pointer is more useful.
-fn strip_place(text: &str) -> &str {
-    text.rfind(" at line ").map_or(text, |at| &text[..at])
 }
 
 /// Returns the part of a JSON pointer (RFC 6901) that selects a field. The name is the client's own

@@ -7,7 +7,7 @@
 use std::fmt;
 
 pub use agora_domain::check::Check;
-use agora_domain::time::Timestamp;
+use agora_domain::{ErrorText, time::Timestamp};
 
 use crate::{cors::is_secure_origin, request::fields::Whole, response::time::ShopZone};
 
@@ -21,7 +21,11 @@ pub const PUBLIC_URL_CHARS_MAX: usize = 190;
 pub fn check_whole(check: &mut Check, at: fmt::Arguments<'_>, number: Whole, min: i64, max: i64) -> Option<i64> {
     let value = number.0.and_then(|value| i64::try_from(value).ok()).filter(|value| (min..=max).contains(value));
     if value.is_none() {
-        check.wrong(at, "OUT_OF_RANGE", format_args!("must be a whole number from {min} to {max}"));
+        check.wrong(
+            at,
+            "OUT_OF_RANGE",
+            ErrorText::new("must be a whole number from {min} to {max}").with("min", min).with("max", max),
+        );
     }
     value
 }
@@ -29,7 +33,7 @@ pub fn check_whole(check: &mut Check, at: fmt::Arguments<'_>, number: Whole, min
 pub fn check_not_zero(check: &mut Check, at: fmt::Arguments<'_>, number: Whole, max: i64) -> Option<i64> {
     let value = check_whole(check, at, number, -max, max)?;
     if value == 0 {
-        check.wrong(at, "OUT_OF_RANGE", format_args!("must not be zero"));
+        check.wrong(at, "OUT_OF_RANGE", "must not be zero");
         return None;
     }
     Some(value)
@@ -45,7 +49,7 @@ pub fn check_window_bound(
 ) -> Option<Timestamp> {
     let time = zone.window_bound(text, is_end);
     if time.is_none() {
-        let message = format_args!("must be a time such as 2026-11-10T16:00:00Z, or a date such as 2026-11-11");
+        let message = "must be a time such as 2026-11-10T16:00:00Z, or a date such as 2026-11-11";
         check.wrong(at, "INVALID", message);
     }
     time
@@ -55,7 +59,7 @@ pub fn check_window_bound(
 pub fn check_public_url(check: &mut Check, text: &str) -> String {
     let origin = text.trim().trim_end_matches('/').to_ascii_lowercase();
     if origin.len() > PUBLIC_URL_CHARS_MAX || !is_secure_origin(&origin) {
-        let message = format_args!("must be the shop's HTTPS address without a path, such as https://shop.example");
+        let message = "must be the shop's HTTPS address without a path, such as https://shop.example";
         check.wrong(format_args!("/public_url"), "INVALID", message);
     }
     origin

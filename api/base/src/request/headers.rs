@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use agora_actors::Consistency;
+use agora_domain::ErrorText;
 use http::{
     HeaderMap, HeaderName, HeaderValue, Method,
     header::{CONTENT_ENCODING, CONTENT_TYPE, IF_MATCH, IF_NONE_MATCH},
@@ -23,7 +24,7 @@ pub const STALENESS_MS_MAX: u64 = 3_600_000;
 /// 400 when the key is missing or invalid, or when there are two different ones.
 pub fn idempotency_key(headers: &HeaderMap) -> ApiResult<&str> {
     const NAMES: [&str; 2] = ["idempotency-key", "x-idempotency-key"];
-    let invalid = |message: &str| {
+    let invalid = |message: &'static str| {
         let error = FieldError::header("Idempotency-Key", "INVALID", message);
         Problem::of_errors(Code::IdempotencyKeyInvalid, vec![error])
     };
@@ -252,7 +253,7 @@ pub fn freshness(headers: &HeaderMap, reading: Reading) -> ApiResult<Freshness> 
                     errors.push(FieldError::header(
                         "Max-Staleness",
                         "INVALID",
-                        format!("Max-Staleness requires Consistency: bounded, not {exact}"),
+                        ErrorText::new("Max-Staleness requires Consistency: bounded, not {exact}").with("exact", exact),
                     ));
                 }
                 match exact {

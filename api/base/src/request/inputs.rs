@@ -7,7 +7,7 @@ use std::{fmt, marker::PhantomData};
 
 pub use agora_domain::check::Unchecked;
 use agora_domain::{
-    Currency, OrderId,
+    Currency, ErrorText, OrderId,
     command::TEXT_CHARS_MAX,
     id::{ID_PATTERN, PrefixedId},
     markdown,
@@ -166,7 +166,7 @@ impl<const MAX: usize> Unchecked for Markdown<MAX> {
 
     fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<String> {
         let text = check.long_text(at, self.0, MAX)?;
-        markdown::check(&text).map_err(|fault| check.wrong(at, "INVALID", format_args!("{fault}"))).ok()?;
+        markdown::check(&text).map_err(|fault| check.wrong(at, "INVALID", fault)).ok()?;
         Some(text)
     }
 }
@@ -206,7 +206,7 @@ impl Unchecked for GivenEmail {
         if is_address && is_clean && self.0.chars().count() <= EMAIL_CHARS_MAX {
             return Some(email_key(&self.0));
         }
-        check.wrong(at, "INVALID", format_args!("must be an e-mail address such as ada@example.com"));
+        check.wrong(at, "INVALID", "must be an e-mail address such as ada@example.com");
         None
     }
 }
@@ -226,7 +226,10 @@ impl Unchecked for GivenPassword {
         if (PASSWORD_CHARS_MIN..=PASSWORD_CHARS_MAX).contains(&chars) {
             return Some(self.0);
         }
-        let range = format_args!("must have {PASSWORD_CHARS_MIN} to {PASSWORD_CHARS_MAX} characters, has {chars}");
+        let range = ErrorText::new("must have {min} to {max} characters, has {count}")
+            .with("min", PASSWORD_CHARS_MIN)
+            .with("max", PASSWORD_CHARS_MAX)
+            .with("count", chars);
         check.wrong(at, "WRONG_LENGTH", range);
         None
     }
@@ -260,7 +263,7 @@ impl Unchecked for GivenOrder {
     fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<OrderId> {
         let order = OrderId::parse_number_or_id(&self.0).ok();
         if order.is_none() {
-            check.wrong(at, "INVALID", format_args!("must be the number of an order: its order_no, not its short_no"));
+            check.wrong(at, "INVALID", "must be the number of an order: its order_no, not its short_no");
         }
         order
     }
@@ -304,7 +307,7 @@ impl Unchecked for GivenTime {
     fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<Timestamp> {
         let time = timestamp(&self.0);
         if time.is_none() {
-            check.wrong(at, "INVALID", format_args!("must be a time from 1970 to 9999 such as 2026-11-10T16:00:00Z"));
+            check.wrong(at, "INVALID", "must be a time from 1970 to 9999 such as 2026-11-10T16:00:00Z");
         }
         time
     }
@@ -322,7 +325,7 @@ impl Unchecked for GivenZone {
     fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<String> {
         let name = time_zone_name(&self.0);
         if name.is_none() {
-            check.wrong(at, "INVALID", format_args!("must be an IANA time zone such as Asia/Shanghai"));
+            check.wrong(at, "INVALID", "must be an IANA time zone such as Asia/Shanghai");
         }
         name
     }
@@ -342,7 +345,11 @@ impl<const MIN_MS: u64, const MAX_MS: u64> Unchecked for GivenSpan<MIN_MS, MAX_M
         let max = TimeSpan { ms: MAX_MS };
         let span = time_span(&self.0).filter(|span| (min..=max).contains(span));
         if span.is_none() {
-            check.wrong(at, "OUT_OF_RANGE", format_args!("must be a duration from {min} to {max}, such as 15m"));
+            check.wrong(
+                at,
+                "OUT_OF_RANGE",
+                ErrorText::new("must be a duration from {min} to {max}, such as 15m").with("min", min).with("max", max),
+            );
         }
         span
     }

@@ -5,7 +5,7 @@
 use std::{borrow::Cow, time::Duration};
 
 use agora_actors::conditions::edit_distance;
-use agora_domain::{people::Actor, sku::LocationId};
+use agora_domain::{ErrorText, people::Actor, sku::LocationId};
 
 use crate::{
     request::headers::duration,
@@ -43,7 +43,7 @@ impl<'a> Query<'a> {
         let Some(text) = text.filter(|text| !text.is_empty()) else { return Ok(query) };
         for pair in text.split('&').filter(|pair| !pair.is_empty()) {
             if query.pairs.len() >= PARAMETERS_MAX {
-                let message = format!("at most {PARAMETERS_MAX} query parameters are allowed");
+                let message = ErrorText::new("at most {max} query parameters are allowed").with("max", PARAMETERS_MAX);
                 return Err(Problem::invalid(FieldError::parameter("", "TOO_MANY", message)));
             }
             let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
@@ -55,7 +55,7 @@ impl<'a> Query<'a> {
                 return Err(unknown(&name, allowed));
             }
             if query.get(&name).is_some() {
-                let message = format!("query parameter {name} occurs more than once");
+                let message = ErrorText::new("query parameter {name} occurs more than once").with("name", &name);
                 return Err(Problem::invalid(FieldError::parameter(name.into_owned(), "DUPLICATE", message)));
             }
             query.pairs.push((name, value));
@@ -107,7 +107,10 @@ impl<'a> Query<'a> {
     pub fn name_among(&self, name: &'static str, other: &'static str) -> ApiResult<&'static str> {
         match (self.given(name), self.given(other)) {
             (Some(value), Some(other_value)) if value != other_value => {
-                let message = format!("{name} differs from {other}, which means the same: send only one of them");
+                let message =
+                    ErrorText::new("{name} differs from {other}, which means the same: send only one of them")
+                        .with("name", name)
+                        .with("other", other);
                 Err(Problem::invalid(FieldError::parameter(name, "INVALID", message)))
             }
             (None, Some(_)) => Ok(other),
@@ -123,7 +126,7 @@ impl<'a> Query<'a> {
     pub fn read_given<T>(
         &self,
         name: &'static str,
-        must_be: &str,
+        must_be: impl Into<ErrorText>,
         read: impl FnOnce(&str) -> Option<T>,
     ) -> ApiResult<Option<T>> {
         if self.given(name).is_some() { self.read(name, must_be, read) } else { Ok(None) }
@@ -135,8 +138,8 @@ impl<'a> Query<'a> {
     /// # Errors
     /// 400 for another name.
     pub fn read_sorting<T: Copy, const N: usize>(&self, sortings: [(&str, T); N]) -> ApiResult<T> {
-        let names = sortings.map(|(name, _)| name).join(", ");
-        let sorting = self.read_given("sort", &format!("one of {names}"), |text| {
+        let names = sortings.map(|(name, _)| name);
+        let sorting = self.read_given("sort", one_of(&names), |text| {
             sortings.iter().find(|(name, _)| *name == text).map(|(_, sorting)| *sorting)
         })?;
         Ok(sorting.unwrap_or(sortings[0].1))
@@ -147,11 +150,15 @@ impl<'a> Query<'a> {
     /// # Errors
     /// 400 for a value other than `1`, `0`, `true` and `false`.
     pub fn read_switch(&self, name: &'static str, selected: &str) -> ApiResult<bool> {
-        let is_on = self.read_given(name, &format!("1 for {selected}, or 0 for all"), |text| match text {
-            "1" | "true" => Some(true),
-            "0" | "false" => Some(false),
-            _ => None,
-        })?;
+        let is_on = self.read_given(
+            name,
+            ErrorText::new("1 for {selected}, or 0 for all").with("selected", selected),
+            |text| match text {
+                "1" | "true" => Some(true),
+                "0" | "false" => Some(false),
+                _ => None,
+            },
+        )?;
         Ok(is_on.unwrap_or(false))
     }
 
@@ -175,7 +182,7 @@ impl<'a> Query<'a> {
     pub fn read_list<T>(
         &self,
         name: &'static str,
-        must_be: &str,
+        must_be: impl Into<ErrorText>,
         mut read: impl FnMut(&str) -> Option<T>,
     ) -> ApiResult<Vec<T>> {
         let values = self.read_given(name, must_be, |text| {
@@ -197,9 +204,7 @@ impl<'a> Query<'a> {
         text: fn(T) -> &'static str,
     ) -> ApiResult<Option<T>> {
         let texts: Vec<_> = choices.iter().copied().map(text).collect();
-        self.read_given(name, &format!("one of {}", texts.join(", ")), |given| {
-            choices.iter().copied().find(|choice| text(*choice) == given)
-        })
+        self.read_given(name, one_of(&texts), |given| choices.iter().copied().find(|choice| text(*choice) == given))
     }
 
     /// Returns the choices whose `text` is in a comma-separated list.
@@ -213,7 +218,7 @@ impl<'a> Query<'a> {
         text: fn(T) -> &'static str,
     ) -> ApiResult<Vec<T>> {
         let texts: Vec<_> = choices.iter().copied().map(text).collect();
-        self.read_list(name, &format!("a list of {}", texts.join(", ")), |given| {
+        self.read_list(name, ErrorText::new("a list of {what}").with("what", texts.join(", ")), |given| {
             choices.iter().copied().find(|choice| text(*choice) == given)
         })
     }
@@ -225,15 +230,17 @@ impl<'a> Query<'a> {
     pub fn read<T>(
         &self,
         name: &'static str,
-        must_be: &str,
+        must_be: impl Into<ErrorText>,
         read: impl FnOnce(&str) -> Option<T>,
     ) -> ApiResult<Option<T>> {
         let Some(text) = self.get(name) else { return Ok(None) };
-        read(text).map(Some).ok_or_else(|| Self::invalid(name, must_be))
+        read(text).map(Some).ok_or_else(|| Self::invalid(name, must_be.into()))
     }
 
-    fn invalid(name: &'static str, must_be: &str) -> Box<Problem> {
-        Problem::invalid(FieldError::parameter(name, "INVALID", format!("{name} must be {must_be}")))
+    /// The name is part of the key, so that each parameter can have its own sentence for merchants.
+    fn invalid(name: &'static str, must_be: ErrorText) -> Box<Problem> {
+        let message = ErrorText::new(name).followed_by(" must be ").followed_by(must_be);
+        Problem::invalid(FieldError::parameter(name, "INVALID", message))
     }
 
     /// Returns the parameter `q`, a search text.
@@ -241,7 +248,7 @@ impl<'a> Query<'a> {
     /// # Errors
     /// 400 if it is longer than [`SEARCH_CHARS_MAX`].
     pub fn search_text(&self) -> ApiResult<Option<String>> {
-        self.read_given("q", &format!("at most {SEARCH_CHARS_MAX} characters long"), |text| {
+        self.read_given("q", ErrorText::new("at most {max} characters long").with("max", SEARCH_CHARS_MAX), |text| {
             (text.chars().count() <= SEARCH_CHARS_MAX).then(|| text.to_owned())
         })
     }
@@ -259,19 +266,25 @@ impl<'a> Query<'a> {
     /// # Errors
     /// 400 if it is not a whole number from 1 to [`LIMIT_MAX`].
     pub fn limit(&self) -> ApiResult<usize> {
-        let must_be = format!("a whole number from 1 to {LIMIT_MAX}");
+        let must_be = ErrorText::new("a whole number from 1 to {max}").with("max", LIMIT_MAX);
         let limit =
-            self.read("limit", &must_be, |text| text.parse().ok().filter(|limit| (1..=LIMIT_MAX).contains(limit)))?;
+            self.read("limit", must_be, |text| text.parse().ok().filter(|limit| (1..=LIMIT_MAX).contains(limit)))?;
         Ok(limit.unwrap_or(LIMIT_DEFAULT))
     }
+}
+
+fn one_of(choices: &[&str]) -> ErrorText {
+    ErrorText::new("{choices}").with("choices", format_args!("one of {}", choices.join(", ")))
 }
 
 fn unknown(name: &str, allowed: &[&'static str]) -> Box<Problem> {
     let shown: String = name.chars().take(60).collect();
     let nearest = allowed.iter().min_by_key(|known| edit_distance(&shown, known));
     let message = match nearest {
-        Some(nearest) => format!("unknown query parameter {shown}: the most similar valid one is {nearest}"),
-        None => format!("unknown query parameter {shown}: this endpoint has none"),
+        Some(nearest) => ErrorText::new("unknown query parameter {name}: the most similar valid one is {nearest}")
+            .with("name", &shown)
+            .with("nearest", nearest),
+        None => ErrorText::new("unknown query parameter {name}: this endpoint has none").with("name", &shown),
     };
     Problem::of_errors(Code::UnknownParameter, vec![FieldError::parameter(shown, "UNKNOWN_PARAMETER", message)])
 }

@@ -1,9 +1,8 @@
 //! Checks the conditions and surcharges in a request.
 
-use agora_actors::conditions::{
-    ConditionPlace, ConditionVariable, Expression, ExpressionFault, condition_variables, stored_variables,
-};
+use agora_actors::conditions::{ConditionPlace, ConditionVariable, Expression, condition_variables, stored_variables};
 use agora_domain::{
+    ErrorText,
     check::Check,
     fields::{FieldOwner, OwnField},
     money::AMOUNT_MINOR_MAX,
@@ -21,10 +20,7 @@ pub fn read_expression(
     variables: &[ConditionVariable],
 ) -> Option<Expression> {
     check.long_text(format_args!("{at}"), source.to_owned(), CONDITION_CHARS_MAX)?;
-    let note = |ExpressionFault { position, reason }| {
-        check.wrong(at, "INVALID", format_args!("at character {position}: {reason}"));
-    };
-    Expression::parse(source, place, variables).map_err(note).ok()
+    Expression::parse(source, place, variables).map_err(|fault| check.wrong(at, "INVALID", fault)).ok()
 }
 
 /// # Errors
@@ -73,7 +69,11 @@ pub fn check_expressions(check: &mut Check, root: &str, field: &OwnField, mut va
         read_expression(check, &at, source, ConditionPlace::Surcharge, &variables);
 
         if source.trim().parse::<i64>().is_ok_and(|minor| !(0..=AMOUNT_MINOR_MAX).contains(&minor)) {
-            check.wrong(at.as_str(), "INVALID", format_args!("must be from 0 to {AMOUNT_MINOR_MAX}"));
+            check.wrong(
+                at.as_str(),
+                "INVALID",
+                ErrorText::new("must be from {min} to {max}").with("min", 0).with("max", AMOUNT_MINOR_MAX),
+            );
         }
     }
 }

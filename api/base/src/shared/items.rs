@@ -3,7 +3,7 @@
 use std::{borrow::Cow, fmt};
 
 use agora_domain::{
-    SkuId,
+    ErrorText, SkuId,
     fields::{FieldValues, GivenValues},
     order::LINES_MAX,
     sku::QUANTITY_UNITS_MAX,
@@ -78,11 +78,17 @@ pub fn check_items(
     is_edit: bool,
 ) -> Option<ValuedItems> {
     if items.is_empty() {
-        check.wrong(at, "WRONG_LENGTH", format_args!("must have at least one line"));
+        check.wrong(at, "WRONG_LENGTH", "must have at least one line");
         return None;
     }
     if items.len() > ITEMS_MAX {
-        check.wrong(at, "TOO_MANY", format_args!("must have at most {ITEMS_MAX} lines, has {}", items.len()));
+        check.wrong(
+            at,
+            "TOO_MANY",
+            ErrorText::new("must have at most {max} lines, has {count}")
+                .with("max", ITEMS_MAX)
+                .with("count", items.len()),
+        );
         return None;
     }
     let mut lines: Vec<(SkuId, u32)> = Vec::with_capacity(items.len().min(LINES_MAX));
@@ -107,7 +113,9 @@ pub fn check_items(
                     check.wrong(
                         format_args!("{at}/{row}/quantity"),
                         "TOO_MANY",
-                        format_args!("the total quantity of {sku} must be at most {QUANTITY_UNITS_MAX}"),
+                        ErrorText::new("the total quantity of {sku} must be at most {max}")
+                            .with("sku", sku)
+                            .with("max", QUANTITY_UNITS_MAX),
                     );
                     *sum = QUANTITY_UNITS_MAX;
                 }
@@ -125,7 +133,13 @@ pub fn check_items(
         }
     }
     if distinct > LINES_MAX {
-        check.wrong(at, "TOO_MANY", format_args!("must have at most {LINES_MAX} different SKUs, has {distinct}"));
+        check.wrong(
+            at,
+            "TOO_MANY",
+            ErrorText::new("must have at most {max} different SKUs, has {count}")
+                .with("max", LINES_MAX)
+                .with("count", distinct),
+        );
     }
     Some((lines, values))
 }

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, fmt};
 
-use agora_domain::{OrderId, id::PrefixedId, order::LineUnits, sku::QUANTITY_UNITS_MAX};
+use agora_domain::{ErrorText, OrderId, id::PrefixedId, order::LineUnits, sku::QUANTITY_UNITS_MAX};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -26,7 +26,13 @@ pub struct LineUnitsBody {
 /// Returns the ids and quantities of the valid lines, as they were given.
 pub fn check_line_units(check: &mut Check, at: fmt::Arguments<'_>, lines: &[LineUnitsBody]) -> Vec<(u32, u32)> {
     if lines.len() > ITEMS_MAX {
-        check.wrong(at, "TOO_MANY", format_args!("must have at most {ITEMS_MAX} lines, has {}", lines.len()));
+        check.wrong(
+            at,
+            "TOO_MANY",
+            ErrorText::new("must have at most {max} lines, has {count}")
+                .with("max", ITEMS_MAX)
+                .with("count", lines.len()),
+        );
         return Vec::new();
     }
     let units = lines.iter().enumerate().filter_map(|(row, line)| {

@@ -3,6 +3,7 @@
 use std::fmt;
 
 use agora_domain::{
+    ErrorText,
     address::{Address, COMPANY_MARK},
     command::NAME_CHARS_MAX,
     country::{Country, is_possible_phone},
@@ -55,14 +56,14 @@ impl Unchecked for AddressBody {
     fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<Address> {
         let country = plain_code(&self.country).to_ascii_uppercase();
         if !is_country(&country) {
-            check.wrong(format_args!("{at}/country"), "INVALID", format_args!("must be a country code such as CN"));
+            check.wrong(format_args!("{at}/country"), "INVALID", "must be a country code such as CN");
             return None;
         }
         let region =
             self.region.map(|region| plain_code(&region).to_ascii_uppercase()).filter(|region| !region.is_empty());
         // A foreign or invented region would select another tax and shipping fee.
         if region.as_deref().is_some_and(|region| country_of_region(region) != Some(country.as_str())) {
-            let message = format_args!("must be the code of a region of the country, such as CN-33 or US-NY");
+            let message = "must be the code of a region of the country, such as CN-33 or US-NY";
             check.wrong(format_args!("{at}/region"), "INVALID", message);
         }
         let mut line = |name: &str, text: AddressLine| {
@@ -95,14 +96,16 @@ pub fn check_postal_rules(check: &mut Check, address: &Address) {
             ('Z', "postal_code", postal_code.is_empty()),
         ] {
             if is_missing && country.required.contains(letter) {
-                let message = format_args!("is required for an address in {code}");
+                let message = ErrorText::new("is required for an address in {code}").with("code", code);
                 check.wrong(format_args!("/address/{field}"), "REQUIRED", message);
             }
         }
         if !postal_code.is_empty() && !country.allows_postal_code(postal_code) {
             let example = &country.postal_example;
             let or_none = if country.required.contains('Z') { "" } else { ", or be left out" };
-            let message = format_args!("must be a postal code of {code} such as {example}{or_none}");
+            let message = ErrorText::new("must be a postal code of {code} such as {example}")
+                .with("code", code)
+                .with("example", format_args!("{example}{or_none}"));
             check.wrong(format_args!("/address/postal_code"), "INVALID", message);
         }
     }
@@ -112,9 +115,10 @@ pub fn check_postal_rules(check: &mut Check, address: &Address) {
 /// Checks a telephone number, which may be empty. Without a calling code, it belongs to `country`.
 pub fn check_possible_phone(check: &mut Check, at: &str, number: &str, country: &str) {
     if !number.is_empty() && !is_possible_phone(number, country) {
-        let message = format_args!(
-            "must be a whole telephone number: add the area code, and outside {country} + and the calling code"
-        );
+        let message = ErrorText::new(
+            "must be a whole telephone number: add the area code, and outside {country} + and the calling code",
+        )
+        .with("country", country);
         check.wrong(format_args!("{at}"), "INVALID", message);
     }
 }

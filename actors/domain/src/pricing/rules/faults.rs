@@ -7,6 +7,7 @@ use super::{place::is_country, status::RuleWindow};
 use crate::{
     catalogue::PRICE_CODE_CHARS_MAX,
     check::{Check, FieldFault},
+    error_text::ErrorText,
     lengths::NAME_CHARS_MAX,
     money::AMOUNT_MINOR_MAX,
 };
@@ -20,7 +21,14 @@ pub trait CheckedRule {
 impl Check {
     pub fn range<N: PartialOrd + Display>(&mut self, at: impl Display, value: Option<N>, min: N, max: N) {
         if let Some(value) = value.filter(|value| *value < min || *value > max) {
-            self.wrong(at, "OUT_OF_RANGE", format_args!("must be from {min} to {max}, is {value}"));
+            self.wrong(
+                at,
+                "OUT_OF_RANGE",
+                ErrorText::new("must be from {min} to {max}, is {value}")
+                    .with("min", min)
+                    .with("max", max)
+                    .with("value", value),
+            );
         }
     }
 
@@ -44,7 +52,7 @@ impl Check {
 
     pub fn line(&mut self, at: impl Display, text: &str, chars_max: usize) {
         let is_valid = !text.trim().is_empty() && text.chars().count() <= chars_max && !text.contains(char::is_control);
-        self.require(is_valid, at, format_args!("must be one line of 1 to {chars_max} characters"));
+        self.require(is_valid, at, ErrorText::new("must be one line of 1 to {max} characters").with("max", chars_max));
     }
 
     pub fn country(&mut self, at: impl Display, code: &str) {
@@ -59,7 +67,11 @@ impl Check {
     /// Checks the length of a list. Returns at most `max` of its items, with their positions.
     pub fn list<'a, T>(&mut self, at: impl Display, items: &'a [T], max: usize) -> Vec<(usize, &'a T)> {
         if items.len() > max {
-            self.wrong(at, "TOO_MANY", format_args!("must have at most {max}, has {}", items.len()));
+            self.wrong(
+                at,
+                "TOO_MANY",
+                ErrorText::new("must have at most {max}, has {count}").with("max", max).with("count", items.len()),
+            );
         }
         items.iter().take(max).enumerate().collect()
     }

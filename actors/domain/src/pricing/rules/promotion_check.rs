@@ -12,6 +12,7 @@ use crate::{
     catalogue::{Category, LIST_CUSTOMERS_MAX, LIST_PRICES_MAX},
     check::{Check, FieldFault},
     document::DocumentId,
+    error_text::ErrorText,
     id::SkuId,
     sku::QUANTITY_UNITS_MAX,
 };
@@ -100,9 +101,13 @@ impl Promotion {
         ];
         let kind = PromotionType::NAMES[self.kind as usize];
         for (at, is_set, (is_allowed, is_required)) in fields {
-            check.require(is_allowed || !is_set, at, format_args!("does not apply to type {kind}: remove it"));
+            check.require(
+                is_allowed || !is_set,
+                at,
+                ErrorText::new("does not apply to type {kind}: remove it").with("kind", kind),
+            );
             if is_required && !is_set {
-                check.wrong(at, "REQUIRED", format_args!("is required for type {kind}"));
+                check.wrong(at, "REQUIRED", ErrorText::new("is required for type {kind}").with("kind", kind));
             }
         }
     }
