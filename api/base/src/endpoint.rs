@@ -238,12 +238,6 @@ impl Endpoint {
         self
     }
 
-    /// Requires `If-Match`.
-    pub fn versioned(mut self) -> Self {
-        self.needs_version = true;
-        self
-    }
-
     /// Declares that the request body is a file.
     pub fn takes_file(mut self) -> Self {
         self.takes_file = true;
@@ -275,15 +269,10 @@ impl Endpoint {
         self
     }
 
-    pub fn body<T: JsonSchema>(mut self) -> Self {
+    /// Declares that the request body is a file, or JSON that the handler receives itself.
+    pub fn takes_file_or<T: JsonSchema>(mut self) -> Self {
         self.request = Some(BodyType::of::<T>());
-        self
-    }
-
-    /// Declares a body that may be omitted, because no field of it is mandatory.
-    pub fn optional_body<T: JsonSchema>(mut self) -> Self {
-        self.is_body_optional = true;
-        self.body::<T>()
+        self.takes_file()
     }
 
     /// Declares the fields of `T`, which a step before the handler takes out of the body.
@@ -292,32 +281,15 @@ impl Endpoint {
         self
     }
 
-    pub fn returns<T: JsonSchema>(mut self) -> Self {
+    /// Declares the response of a handler that serves several kinds, and so has no type of its own.
+    pub(crate) fn returns<T: JsonSchema>(mut self) -> Self {
         self.response = Some(BodyType::of::<T>());
         self
-    }
-
-    /// Declares a response with status 201.
-    pub fn creates<T: JsonSchema>(mut self) -> Self {
-        self.status = StatusCode::CREATED;
-        self.returns::<T>()
-    }
-
-    /// Declares a response with status 202, because the work continues after it.
-    pub fn starts<T: JsonSchema>(mut self) -> Self {
-        self.status = StatusCode::ACCEPTED;
-        self.returns::<T>()
     }
 
     /// Declares the fields of `T`, which a step after the handler may add to the response.
     pub fn returns_also<T: JsonSchema>(mut self) -> Self {
         self.further_response_fields.push(T::json_schema);
-        self
-    }
-
-    /// Sets [`Self::pending_response`].
-    pub fn or_pending<T: JsonSchema>(mut self) -> Self {
-        self.pending_response = Some(BodyType::of::<T>());
         self
     }
 

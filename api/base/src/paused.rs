@@ -29,9 +29,8 @@ pub enum Resumption {
 }
 
 impl PausedWork {
-    /// Returns work that one operation on its document resumes.
-    pub fn resumed_by<T: DocumentBody>(id: Uid, name: String, operation: DocumentOperation) -> Self {
-        let request = DocumentRequest { kind: T::KIND.number, id: Some(id), if_version: None, operation };
+    /// Returns work that one request for its document resumes.
+    pub fn resumed_by<T: DocumentBody>(id: Uid, name: String, request: DocumentRequest) -> Self {
         let id = DocumentId::<T>::from(id).to_string();
         Self { kind: T::KIND.name, id, name, resumption: Resumption::Write(request) }
     }

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use agora_api_base::{
     components::{self, descriptions::visit_fields},
-    endpoint::Endpoint,
+    endpoint::{Call, Endpoint, SentBody},
     request::inputs::Label,
-    response::reply::Reply,
+    response::typed::Created,
 };
 use http::Method;
 use schemars::JsonSchema;
@@ -83,8 +83,8 @@ fn a_request_takes_the_first_paragraph_of_its_response_and_adds_its_rule() {
         title: String,
     }
 
-    let endpoint = Endpoint::write(Method::POST, "/", "create", |_| async { Ok(Reply::not_modified(1)) });
-    let schemas = components::endpoints::schemas(&[endpoint.body::<NewCrate>().creates::<Crate>()]);
+    let create = |_: Call, _: SentBody<NewCrate>| async { Ok(Created::<Crate>::not_modified(1)) };
+    let schemas = components::endpoints::schemas(&[Endpoint::write(Method::POST, "/", "create", create)]);
 
     let text = "Deprecated: use `name`. Without control characters, and without leading or trailing spaces.";
     assert_eq!(

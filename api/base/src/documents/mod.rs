@@ -223,46 +223,6 @@ pub fn list_as<T: DocumentBody, V: Serialize + JsonSchema + 'static>(
 ///
 /// # Errors
 /// 400 and 410 for an invalid limit or cursor, and those of `show`.
-pub async fn page<T: DocumentBody, V: Serialize>(
-    call: &Call,
-    key: ListKey,
-    show: impl Fn(&ReadView, &Document) -> ApiResult<Option<V>> + Sync,
-) -> ApiResult<Reply> {
-    sorted_page::<T, V>(call, key, false, show).await
-}
-
-/// Responds like [`page`], with the oldest or the newest document first.
-///
-/// # Errors
-/// The same as [`page`].
-pub async fn sorted_page<T: DocumentBody, V: Serialize>(
-    call: &Call,
-    key: ListKey,
-    newest_first: bool,
-    show: impl Fn(&ReadView, &Document) -> ApiResult<Option<V>> + Sync,
-) -> ApiResult<Reply> {
-    merged_page::<T, V>(call, &[key], newest_first, show).await
-}
-
-/// Responds like [`sorted_page`], from several lists that have no document in common.
-///
-/// # Errors
-/// The same as [`page`].
-pub async fn merged_page<T: DocumentBody, V: Serialize>(
-    call: &Call,
-    keys: &[ListKey],
-    newest_first: bool,
-    show: impl Fn(&ReadView, &Document) -> ApiResult<Option<V>> + Sync,
-) -> ApiResult<Reply> {
-    let as_json = |item: V| to_raw_value(&item).expect("an answer is made of text, numbers and lists");
-    let show = |view: &ReadView, document: &Document| Ok(show(view, document)?.map(as_json));
-    page_of_kind(call, &T::KIND, keys, newest_first, &show).await
-}
-
-/// Responds with a page of a list, without the documents for which `show` returns `None`.
-///
-/// # Errors
-/// 400 and 410 for an invalid limit or cursor, and those of `show`.
 pub async fn page_of<T: DocumentBody, V: Serialize>(
     call: &Call,
     key: ListKey,
@@ -288,7 +248,9 @@ pub async fn merged_page_of<T: DocumentBody, V: Serialize>(
     newest_first: bool,
     show: impl Fn(&ReadView, &Document) -> ApiResult<Option<V>> + Sync,
 ) -> ApiResult<Json<PageView<V>>> {
-    merged_page::<T, V>(call, keys, newest_first, show).await.map(Json::unchecked)
+    let as_json = |item: V| to_raw_value(&item).expect("an answer is made of text, numbers and lists");
+    let show = |view: &ReadView, document: &Document| Ok(show(view, document)?.map(as_json));
+    page_of_kind(call, &T::KIND, keys, newest_first, &show).await.map(Json::unchecked)
 }
 
 type ShowItem<'a> = dyn Fn(&ReadView, &Document) -> ApiResult<Option<Box<RawValue>>> + Sync + 'a;
@@ -433,71 +395,23 @@ pub fn write_expected<'a>(
     request: DocumentRequest,
     expected: Option<&'a Expected>,
 ) -> BoxFuture<'a, ApiResult<Written>> {
-    let id = request.id.unwrap_or(Uid(0));
-    change_of_kind(call, key, request.kind, id, expected, request.operation)
-}
-
-/// Submits a change of one document.
-///
-/// # Errors
-/// Every rejection and every error of the shop, including an unknown outcome.
-pub async fn change<T: DocumentBody>(
-    call: &Call,
-    id: DocumentId<T>,
-    expected: Option<&Expected>,
-    operation: DocumentOperation,
-) -> ApiResult<Written> {
-    change_of_kind(call, None, T::KIND.number, id.uid(), expected, operation).await
-}
-
-/// Submits a change like [`change`], under `key` if there is one.
-///
-/// # Errors
-/// Those of [`change`].
-pub async fn change_under<T: DocumentBody>(
-    call: &Call,
-    key: Option<KeyRef>,
-    id: DocumentId<T>,
-    expected: Option<&Expected>,
-    operation: DocumentOperation,
-) -> ApiResult<Written> {
-    change_of_kind(call, key, T::KIND.number, id.uid(), expected, operation).await
-}
-
-fn change_of_kind<'a>(
-    call: &'a Call,
-    key: Option<KeyRef>,
-    kind: u16,
-    id: Uid,
-    expected: Option<&'a Expected>,
-    operation: DocumentOperation,
-) -> BoxFuture<'a, ApiResult<Written>> {
     Box::pin(async move {
-        let if_version = expected.map(Expected::fingerprint);
-        let mut request = DocumentRequest { kind, id: Some(id), if_version, operation };
         // The fingerprint contains the header and not the version that it selects, because a retry may
         // find a newer one.
-        let key = key.map_or_else(|| call.key(&Command::Document(request.clone())), Ok)?;
-        request.if_version = match expected {
-            None | Some(Expected::Any) => None,
-            Some(Expected::Version(version)) => Some(*version),
-            Some(list @ Expected::OneOf(_)) => {
-                let view = call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?;
-                let current = view.document_of_kind(kind, id)?;
-                Some(list.choose(version_before(current.as_ref(), kind, id)))
-            }
-        };
-        call.write_under(key, Command::Document(request)).await
-    })
-}
+        let request = request.if_version(expected.map(Expected::fingerprint));
+        let key = key.map_or_else(|| call.key(&request.clone().into()), Ok)?;
 
-/// Returns the response to a write of one document.
-///
-/// # Errors
-/// 500 when the content cannot be parsed.
-pub fn show_written<T: DocumentBody>(written: &Written, document: &Document, success: Success) -> ApiResult<Reply> {
-    let reply = Reply::json(success, &DocumentView::<T>::new(document, written.index)?);
-    Ok(reply.version(document.version).written(written.index, written.replayed))
+        let version = match (expected, request.id) {
+            (Some(Expected::Version(version)), _) => Some(*version),
+            (Some(list @ Expected::OneOf(_)), Some(id)) => {
+                let view = call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?;
+                let current = view.document_of_kind(request.kind, id)?;
+                Some(list.choose(version_before(current.as_ref(), request.kind, id)))
+            }
+            _ => None,
+        };
+        call.write_under(key, request.if_version(version)).await
+    })
 }
 
 /// Responds with the document that a request has written.
@@ -522,18 +436,4 @@ pub async fn create_once<T: DocumentBody>(call: &Call, content: &T) -> ApiResult
         Err(problem) if problem.code != Code::DuplicateExternalId => Err(problem),
         Ok(_) | Err(_) => Ok(()),
     }
-}
-
-/// Writes a document for a request without an idempotency key. Repeating such a request has a new
-/// effect, such as another session.
-///
-/// # Errors
-/// Every rejection and every error of the shop.
-pub async fn write_unkeyed<T: DocumentBody>(
-    call: &Call,
-    id: Option<Uid>,
-    if_version: Option<u64>,
-    operation: DocumentOperation,
-) -> ApiResult<Written> {
-    call.write_once(Command::Document(DocumentRequest { kind: T::KIND.number, id, if_version, operation })).await
 }

@@ -193,8 +193,8 @@ impl Call {
         given.map(|text| self.api.cursors.open(list, text)).transpose()
     }
 
-    /// Receives the request body, without a byte-order mark. An empty body is accepted here; the
-    /// parser decides whether it is valid.
+    /// Receives the request body, without a byte-order mark, for a handler that cannot take it as an
+    /// argument. An empty body is accepted here; the parser decides whether it is valid.
     ///
     /// # Errors
     /// 415 when the body is compressed, is UTF-16 or is not declared as JSON, and all errors of

@@ -66,55 +66,6 @@ pub fn write<T: DocumentBody + Default>(
     Endpoint::write(Method::PUT, path, operation, handler)
 }
 
-/// Receives a `PUT`.
-///
-/// # Errors
-/// Those of [`RuleWrite::receive`].
-pub async fn receive(call: &mut Call, id: Uid) -> ApiResult<RuleWrite> {
-    let mut write = RuleWrite::receive(call, Some(id)).await?;
-    if let Value::Object(fields) = &mut write.given {
-        fields.retain(|name, _| !IGNORED.contains(&name.as_str()));
-    }
-    Ok(write)
-}
-
-/// Replaces a rule, if `accept` has no objection to the new one.
-///
-/// # Errors
-/// Those of `accept` and of [`RuleWrite::submit`].
-pub async fn put<T: DocumentBody + Default>(
-    form: &Form<T>,
-    mut call: Call,
-    id: Uid,
-    accept: impl Fn(&T) -> ApiResult<()>,
-) -> ApiResult<Reply> {
-    let command = |write: &RuleWrite| {
-        let rule = write.content(form)?;
-        accept(&rule)?;
-        write.request::<T>(DocumentOperation::Put(json_text(&rule))).map(Command::Document)
-    };
-    let written = receive(&mut call, id).await?.submit(&call, command).await?;
-    show_written::<T>(&written, ())
-}
-
-/// Responds with a rule and the fields in `more`.
-///
-/// # Errors
-/// 500 when the rule cannot be read.
-pub fn show_stored<T: DocumentBody + Default>(rows: &ReadView, id: Uid, more: impl Serialize) -> ApiResult<Reply> {
-    let document = rows.document::<T>(id.into())?;
-    Ok(show::<T>(id, document.as_ref(), more)?.read(rows.index(), rows.staleness()))
-}
-
-/// Responds with the rule that was written and the fields in `more`.
-///
-/// # Errors
-/// 500 when the rule cannot be read.
-pub fn show_written<T: DocumentBody + Default>(written: &Written, more: impl Serialize) -> ApiResult<Reply> {
-    let document = written_document(written)?;
-    Ok(show::<T>(document.id, Some(document), more)?.written(written.index, written.replayed))
-}
-
 /// Begins a `PUT`.
 pub async fn begin<B>(call: &Call, id: Uid, expected: Expected, sent: &SentBody<B>) -> ApiResult<RuleWrite> {
     let mut write = RuleWrite::changing(call, id, expected, sent).await?;

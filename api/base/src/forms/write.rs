@@ -36,14 +36,6 @@ pub struct RuleWrite {
 }
 
 impl RuleWrite {
-    /// # Errors
-    /// 400 if the body is not a JSON object, 428 for a change without `If-Match`.
-    pub async fn receive(call: &mut Call, id: Option<Uid>) -> ApiResult<Self> {
-        let target = id.map(|id| headers::if_match(&call.headers).map(|expected| (id, expected))).transpose()?;
-        let sent = call.body().await?;
-        Self::of_bytes(call, &sent, target).await
-    }
-
     /// Begins to create a document, or to evaluate a body without a write.
     pub async fn new<B>(call: &Call, sent: &SentBody<B>) -> ApiResult<Self> {
         Self::of_bytes(call, sent.bytes(), None).await

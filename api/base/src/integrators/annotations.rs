@@ -110,8 +110,7 @@ fn command(object: Uid, change: AnnotationChange) -> Command {
     if change.kind != AnnotatedKind::Product || change.external_id.is_none() {
         return Command::Annotate { object, change };
     }
-    let operation = DocumentOperation::Patch(json!({"external_id": change.external_id}).to_string());
-    let request = DocumentRequest { kind: Product::KIND.number, id: Some(object), if_version: None, operation };
+    let request = DocumentRequest::patch::<Product>(object, &json!({"external_id": change.external_id}));
     Command::Annotated { command: Box::new(Command::Document(request)), change }
 }
 

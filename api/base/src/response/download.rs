@@ -10,7 +10,7 @@ use std::{
 };
 
 use agora_actors::ReadView;
-use agora_domain::{AUDIT_LEVEL, document::DocumentOperation, people::Credential};
+use agora_domain::{AUDIT_LEVEL, document::DocumentRequest, people::Credential};
 use agora_tables::TableFormat;
 use axum::body::Body;
 use bytes::Bytes;
@@ -22,7 +22,6 @@ use tokio::{
 
 use crate::{
     access::revocation,
-    documents::{json_text, write_unkeyed},
     endpoint::Call,
     kinds::Export,
     request::query::Query,
@@ -133,7 +132,7 @@ fn record<'a>(call: &'a Call, rows: &'a ReadView, file_name: String) -> BoxFutur
         }
         // A search text can be a buyer's name or address, which auditors may not read.
         let export = Export { file_name, filters: call.query()?.summary("q") };
-        let write = write_unkeyed::<Export>(call, None, None, DocumentOperation::Create(json_text(&export)));
+        let write = call.write_once(DocumentRequest::create(&export));
         if matches!(tokio::time::timeout(RECORD_TIME_MAX, write).await, Ok(Ok(_))) {
             return Ok(());
         }

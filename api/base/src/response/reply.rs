@@ -68,16 +68,11 @@ pub struct Reply {
 }
 
 impl Reply {
-    pub fn json<T: Serialize>(success: Success, value: &T) -> Self {
+    pub(crate) fn json<T: Serialize>(success: Success, value: &T) -> Self {
         let mut body = Vec::with_capacity(2_048);
         // Writing to a vector cannot fail, and no view has a map with keys other than strings.
         serde_json::to_writer(&mut body, value).expect("an answer is made of text, numbers and lists");
         Self::bytes(success, body, JSON)
-    }
-
-    /// 200 with all keys in alphabetical order, in which the endpoints for operators were released.
-    pub fn sorted_json<T: Serialize>(value: &T) -> Self {
-        Self::json(Success::Ok, &serde_json::json!(value))
     }
 
     /// A text with its own content type, such as metrics.
@@ -118,10 +113,6 @@ impl Reply {
             replayed: false,
             is_written: false,
         }
-    }
-
-    pub(super) fn with_status(self, success: Success) -> Self {
-        Self { status: success.status(), ..self }
     }
 
     /// Sets the status of an error, for a client that requires a body in its own format.

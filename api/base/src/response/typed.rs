@@ -99,11 +99,6 @@ impl<T, const STATUS: u16> TypedReply<T, STATUS> {
     pub fn with_header(self, name: HeaderName, value: &str) -> Self {
         Self::unchecked(self.0.with_header(name, value))
     }
-
-    /// Sends another status than the published one, such as 200 for what already existed.
-    pub fn with_status(self, success: Success) -> Self {
-        Self::unchecked(self.0.with_status(success))
-    }
 }
 
 impl<T, const STATUS: u16> From<TypedReply<T, STATUS>> for Reply {

@@ -55,15 +55,6 @@ pub struct GiftCardCode {
     code: FreeText<{ GiftCard::CODE_CHARS_MAX }>,
 }
 
-/// Returns the card whose [`GiftCardCode`] is the body of a request.
-///
-/// # Errors
-/// 404 for an unknown code, and 429 after too many of them.
-pub async fn card_in_body(call: &mut Call, order: Option<OrderId>) -> ApiResult<(ReadView, StoredGiftCard)> {
-    let given = parse(&call.body().await?)?;
-    card_of_code(call, given, order).await
-}
-
 /// Returns the card whose code a client has sent.
 ///
 /// # Errors

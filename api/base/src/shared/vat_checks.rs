@@ -12,7 +12,7 @@ use agora_connectors::{HmrcClient, RegisterAnswer, ViesClient};
 use agora_domain::{
     Document,
     buyers::{VatCheck, VatResult},
-    document::{DocumentBody, DocumentOperation, TERMS_LEVEL},
+    document::{DocumentBody, DocumentRequest, TERMS_LEVEL},
     invoices::{InvoiceSettings, is_british_vat_number, issues_eu_vat_ids, official_vat_id, vat_id},
     time::Timestamp,
 };
@@ -20,7 +20,6 @@ use agora_domain::{
 use crate::{
     access::identity,
     config::ApiConfig,
-    documents::{json_text, write_unkeyed},
     endpoint::Call,
     parts::Part,
     prometheus::MetricsPage,
@@ -195,14 +194,13 @@ impl ForeignVatId {
     async fn store(&self, call: &Call, check: VatCheck) -> ApiResult<VatCheck> {
         let stored = self.stored(&call.api.shop.read_local()?)?;
         let check = check.after(stored.as_ref().map(Document::read::<VatCheck>).transpose()?);
-        let content = json_text(&check);
-        let (id, version, operation) = match stored {
-            Some(old) => (Some(old.id), Some(old.version), DocumentOperation::Put(content)),
-            None => (None, None, DocumentOperation::Create(content)),
+        let request = match stored {
+            Some(old) => DocumentRequest::put(old.id, &check).if_version(old.version),
+            None => DocumentRequest::create(&check),
         };
 
         // If another request has stored its result meanwhile, that one counts.
-        if let Err(problem) = write_unkeyed::<VatCheck>(call, id, version, operation).await
+        if let Err(problem) = call.write_once(request).await
             && !matches!(problem.code, Code::VersionMismatch | Code::DuplicateExternalId)
         {
             return Err(problem);

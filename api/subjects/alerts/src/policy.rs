@@ -13,7 +13,7 @@ use agora_api_base::{
 };
 use agora_api_notifications::channels;
 use agora_domain::{
-    document::{DocumentBody, DocumentId, DocumentOperation},
+    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
     messages::Medium,
     shop::ShopLanguage,
 };
@@ -70,7 +70,7 @@ pub fn paused(view: &ReadView, lineage: u128) -> ApiResult<Vec<PausedWork>> {
         return Ok(Vec::new());
     }
 
-    let patch = DocumentOperation::Patch(json!({"lineage": lineage}).to_string());
+    let patch = DocumentRequest::patch::<AlertRouting>(id, &json!({"lineage": lineage}));
     Ok(vec![PausedWork::resumed_by::<AlertRouting>(id, "PagerDuty".to_owned(), patch)])
 }
 

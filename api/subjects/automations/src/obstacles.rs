@@ -11,7 +11,7 @@ use agora_api_base::{
 };
 use agora_domain::{
     automations::{Automation, AutomationAction, AutomationRun, AutomationStep},
-    document::{DocumentOperation, ListKey},
+    document::{DocumentOperation, DocumentRequest, ListKey},
     id::PrefixedId,
     messages::Medium,
     people::Permission,
@@ -121,8 +121,8 @@ pub fn paused(view: &ReadView, lineage: u128) -> ApiResult<Vec<PausedWork>> {
     for id in view.document_ids::<Automation>(ListKey::ALL, None, false) {
         let id = id?.uid();
         if let Some(automation) = view.content::<Automation>(id)?.filter(|one| one.awaits_resumption(lineage)) {
-            let patch = json!({"lineage": Trace(lineage).to_string()}).to_string();
-            all.push(PausedWork::resumed_by::<Automation>(id, automation.name, DocumentOperation::Patch(patch)));
+            let patch = DocumentRequest::patch::<Automation>(id, &json!({"lineage": Trace(lineage).to_string()}));
+            all.push(PausedWork::resumed_by::<Automation>(id, automation.name, patch));
         }
     }
     Ok(all)

@@ -129,7 +129,7 @@ async fn receive(call: Call, sent: ApiResult<SentBody<NewEnquiry>>) -> ApiResult
         let enquiry = Enquiry { is_open: true, name, email, text, expires_at, code: Some(code) };
         documents::create_once(&call, &enquiry).await?;
     }
-    Ok(Accepted::unchecked(Accepted::new(&json!({})).into()))
+    Ok(Accepted::new(&Nothing {}))
 }
 
 async fn list(call: Call) -> ApiResult<Json<PageView<EnquiryView>>> {

@@ -71,5 +71,5 @@ fn endpoints() -> Vec<Endpoint> {
 
 /// Responds with `{}`.
 fn empty_reply<const STATUS: u16>() -> TypedReply<Nothing, STATUS> {
-    TypedReply::unchecked(TypedReply::<_, STATUS>::new(&serde_json::json!({})).into())
+    TypedReply::new(&Nothing {})
 }

@@ -149,7 +149,7 @@ pub fn busy_account(problem: Box<Problem>) -> Box<Problem> {
 }
 
 pub fn accepted_mail() -> Accepted<Nothing> {
-    Accepted::unchecked(Accepted::new(&json!({})).into())
+    Accepted::new(&Nothing {})
 }
 
 pub fn cannot_invite() -> Box<Problem> {

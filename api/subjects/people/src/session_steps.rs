@@ -378,7 +378,7 @@ pub async fn sign_out_everywhere<P: DescribedPerson>(
 }
 
 fn signed_out(call: &Call, audience: Audience, written: ApiResult<Written>) -> ApiResult<Json<Nothing>> {
-    let reply = Json::unchecked(Json::new(&json!({})).into()).cookie(cookie(call, audience, "", 0));
+    let reply = Json::new(&Nothing {}).cookie(cookie(call, audience, "", 0));
     match written {
         Ok(written) => Ok(reply.written_at(written.index, false)),
         // The session had already ended.

@@ -51,8 +51,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             )
             .reads(&["name"])
             .describes(parameter)
-            .body::<PictureAddress>()
-            .takes_file(),
+            .takes_file_or::<PictureAddress>(),
         Endpoint::get(PATH, Access::Shop, "listFiles", list)
             .needs(Permission::CatalogRead)
             .about("Lists uploaded pictures, oldest first.")

@@ -9,7 +9,7 @@ use agora_api_base::{
     paused::PausedWork,
     response::{problem::ApiResult, text::Trace},
 };
-use agora_domain::document::{DocumentOperation, ListKey};
+use agora_domain::document::{DocumentOperation, DocumentRequest, ListKey};
 
 pub fn paused(view: &ReadView, lineage: u128) -> ApiResult<Vec<PausedWork>> {
     let lineage = Trace(lineage).to_string();
@@ -22,8 +22,11 @@ pub fn paused(view: &ReadView, lineage: u128) -> ApiResult<Vec<PausedWork>> {
             // The path of an address can contain a secret.
             let host = webhook.url.split(['/', '?']).nth(2).unwrap_or_default();
             let name = webhook.name.unwrap_or_else(|| host.to_owned());
-            let action = json_text(&WebhookAction::Resume { lineage: lineage.clone(), by: webhook.managed_by.clone() });
-            let work = PausedWork::resumed_by::<Webhook>(document.id, name, DocumentOperation::Perform(action));
+            let resume = DocumentRequest::perform::<Webhook>(
+                document.id,
+                &WebhookAction::Resume { lineage: lineage.clone(), by: webhook.managed_by.clone() },
+            );
+            let work = PausedWork::resumed_by::<Webhook>(document.id, name, resume);
             all.push(work.managed_by(view, &webhook.managed_by, &webhook.permissions)?);
         }
     }
@@ -31,8 +34,11 @@ pub fn paused(view: &ReadView, lineage: u128) -> ApiResult<Vec<PausedWork>> {
     for document in view.documents::<Sink>(ListKey::ALL, None, 2 * Sink::SINKS_MAX)?.items {
         let sink: Sink = document.read()?;
         if sink.lineage != lineage && was_active(sink.status, sink.disabled_reason) {
-            let action = json_text(&SinkAction::Resume { lineage: lineage.clone(), by: sink.managed_by.clone() });
-            let work = PausedWork::resumed_by::<Sink>(document.id, sink.name, DocumentOperation::Perform(action));
+            let resume = DocumentRequest::perform::<Sink>(
+                document.id,
+                &SinkAction::Resume { lineage: lineage.clone(), by: sink.managed_by.clone() },
+            );
+            let work = PausedWork::resumed_by::<Sink>(document.id, sink.name, resume);
             all.push(work.managed_by(view, &sink.managed_by, &sink.permissions)?);
         }
     }

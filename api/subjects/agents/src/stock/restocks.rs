@@ -26,7 +26,7 @@ use agora_api_base::{
 };
 use agora_api_orders::orders::{
     OrderView,
-    replies::{ORDERS, show_written},
+    replies::{ORDERS, shown},
 };
 use agora_domain::{
     Answer, Command, OrderId, OrderStatus, Rejection, Uid,
@@ -134,7 +134,7 @@ async fn place(call: Call, JsonBody(given): JsonBody<AgentRestockBody>) -> ApiRe
     call.check_purchase(&purchase).await?;
     let written = call.write(Command::Purchase(PurchaseRequest::restock(id.uid(), purchase))).await?;
     let Answer::Order { order, .. } = &written.answer else { return Err(odd_answer(&written)) };
-    Ok(Created::unchecked(show_written(&call, Success::Created, &written)?).at(format!("{ORDERS}/{}", order.id.0)))
+    Ok(shown(&call, &written)?.at(format!("{ORDERS}/{}", order.id.0)))
 }
 
 async fn list(call: Call) -> ApiResult<Json<CountedPageView<OrderView<'static>>>> {

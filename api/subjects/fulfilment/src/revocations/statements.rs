@@ -43,7 +43,7 @@ use tokio::{sync::Mutex, time::timeout};
 
 use super::{
     periods::RevocationPeriods,
-    views::{store, write},
+    views::{RevocationView, store, write},
 };
 
 /// Number of unmatched statements of a mailbox after which they get no receipt, and a match needs a confirmation.

@@ -17,7 +17,7 @@ use agora_api_base::{
 use agora_connectors::{MessageClient, MessageNetwork, OutgoingMessage, ProviderKeys, SendFailure};
 use agora_domain::{
     Uid,
-    document::{DocumentOperation, ListKey},
+    document::{DocumentOperation, DocumentRequest, ListKey},
     messages::ChannelService,
 };
 use parking_lot::Mutex;
@@ -112,11 +112,13 @@ pub fn active(api: &ApiState, view: &ReadView) -> ApiResult<Vec<(Uid, Notificati
 }
 
 pub(crate) fn paused(view: &ReadView, lineage: u128) -> ApiResult<Vec<PausedWork>> {
-    let action = json_text(&ChannelAction::Resume { lineage: NotificationChannel::lineage_text(lineage) });
-    let resume = || DocumentOperation::Perform(action.clone());
+    let action = ChannelAction::Resume { lineage: NotificationChannel::lineage_text(lineage) };
+    let resume = |id| DocumentRequest::perform::<NotificationChannel>(id, &action);
 
     let paused = enabled(view)?.into_iter().filter(|(_, channel)| !channel.may_send(lineage));
-    Ok(paused.map(|(id, channel)| PausedWork::resumed_by::<NotificationChannel>(id, channel.name, resume())).collect())
+    Ok(paused
+        .map(|(id, channel)| PausedWork::resumed_by::<NotificationChannel>(id, channel.name, resume(id)))
+        .collect())
 }
 
 /// Returns the channels that are active or that a restore has paused, oldest first.

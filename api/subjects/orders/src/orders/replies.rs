@@ -23,7 +23,3 @@ pub fn shown<const STATUS: u16>(call: &Call, written: &Written) -> ApiResult<Typ
         .seen_by(order, call.caller);
     Ok(TypedReply::new(&body).version(order.version()).written(written))
 }
-
-pub fn show_written(call: &Call, success: Success, written: &Written) -> ApiResult<Reply> {
-    Ok(shown::<200>(call, written)?.with_status(success).into())
-}

@@ -22,7 +22,7 @@ use agora_api_base::{
     },
 };
 use agora_domain::{
-    document::{DocumentBody, DocumentOperation},
+    document::{DocumentBody, DocumentOperation, DocumentRequest},
     people::{Permission, Role},
     time::Timestamp,
 };
@@ -61,7 +61,7 @@ pub fn paused(view: &ReadView, lineage: u128) -> ApiResult<Vec<PausedWork>> {
     let lineage = Some(Trace(lineage).to_string());
     let Some(target) = export.s3.filter(|_| !export.paused && export.lineage != lineage) else { return Ok(Vec::new()) };
 
-    let patch = DocumentOperation::Patch(json!({"lineage": lineage}).to_string());
+    let patch = DocumentRequest::patch::<ReportExport>(id, &json!({"lineage": lineage}));
     let work = PausedWork::resumed_by::<ReportExport>(id, target.bucket, patch);
     Ok(vec![work.managed_by(view, &export.managed_by.unwrap_or_default(), &MANAGER_NEEDS)?])
 }
