@@ -80,8 +80,15 @@ impl TargetRules {
         match AddressScope::of(address) {
             AddressScope::Public => Ok(()),
             AddressScope::Private if self.private_networks => Ok(()),
-            AddressScope::Private => Err(ErrorText::new("{host} is in a private network: `private_networks` in the section [{section}] of the configuration can allow that").with("host", host).with("section", self.section)),
-            AddressScope::Special => Err(ErrorText::new("the address of {host} is not that of a server on the internet").with("host", host)),
+            AddressScope::Private => Err(ErrorText::new(
+                "{host} is in a private network: `private_networks` in the section [{section}] of the configuration \
+                 can allow that",
+            )
+            .with("host", host)
+            .with("section", self.section)),
+            AddressScope::Special => {
+                Err(ErrorText::new("the address of {host} is not that of a server on the internet").with("host", host))
+            }
         }
     }
 }

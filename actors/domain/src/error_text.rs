@@ -5,8 +5,6 @@ use std::{
     fmt::{self, Display},
 };
 
-use crate::error_text::ErrorText;
-
 /// The key is the English sentence with `{placeholders}`. `api/texts/en/errors.json` lists the keys
 /// that merchants can meet.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -5,7 +5,7 @@
 use agora_actors::ReadView;
 use agora_domain::{
     Uid,
-    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
+    document::{DocumentBody, DocumentId, DocumentRequest},
     people::Permission,
 };
 

@@ -154,7 +154,14 @@ impl LookColours {
             if ratio < needed {
                 let ratio = format!("{}.{:02}", ratio / 100, ratio % 100);
                 let (needed, nearest) = (needed / 100, colour.readable(other, needed));
-                let message = ErrorText::new("has a contrast of {ratio}:1 with {other}, and needs {needed}:1: the nearest colour that passes is {nearest}").with("ratio", ratio).with("other", other_name).with("needed", needed).with("nearest", nearest);
+                let message = ErrorText::new(
+                    "has a contrast of {ratio}:1 with {other}, and needs {needed}:1: \
+                     the nearest colour that passes is {nearest}",
+                )
+                .with("ratio", ratio)
+                .with("other", other_name)
+                .with("needed", needed)
+                .with("nearest", nearest);
                 check.wrong(format_args!("/colours/{name}"), "INVALID", message);
             }
         }

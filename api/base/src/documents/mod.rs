@@ -15,7 +15,7 @@ use std::collections::BTreeSet;
 
 use agora_actors::{BoxFuture, Consistency, ReadView, Written};
 use agora_domain::{
-    Answer, Command, Document, KeyRef, Uid,
+    Answer, Document, KeyRef, Uid,
     document::{
         DocumentBody, DocumentId, DocumentKind, DocumentList, DocumentOperation, DocumentRequest, ListKey,
         hide_secrets, state::version_before,

@@ -2,8 +2,8 @@
 
 use agora_actors::{ReadView, Written};
 use agora_domain::{
-    Command, Document, Uid,
-    document::{DocumentBody, DocumentId, DocumentOperation, hide_secrets, state::version_before},
+    Document, Uid,
+    document::{DocumentBody, DocumentId, hide_secrets, state::version_before},
     shop::show_protections,
 };
 use http::Method;
@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use super::{Form, NewBody, RuleWrite};
 use crate::{
     access::auth::Access,
-    documents::{json_text, remove_fields},
+    documents::remove_fields,
     endpoint::{Call, Endpoint, SentBody, written_document},
     request::headers::{Expected, Reading},
     response::{

@@ -15,12 +15,7 @@ use super::{Form, RuleReader};
 use crate::{
     documents::json_text,
     endpoint::{Call, SentBody},
-    request::{
-        as_sent::SentRequest,
-        body::parse,
-        check::Check,
-        headers::{self, Expected},
-    },
+    request::{as_sent::SentRequest, body::parse, check::Check, headers::Expected},
     response::problem::{ApiResult, Problem},
     shared::settings::settings_in,
 };

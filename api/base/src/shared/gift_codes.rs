@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     access::{identity::read, tokens::readable_password},
     endpoint::Call,
-    request::{body::parse, check::Check, inputs::FreeText},
+    request::{check::Check, inputs::FreeText},
     response::{
         money::MoneyView,
         problem::{ApiResult, Code, Problem},

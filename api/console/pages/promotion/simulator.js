@@ -16,6 +16,8 @@ import { Reason } from '../../components/state.js';
 
 /** Number of products among which one in the promotion's currency is sought. */
 const CANDIDATES_MAX = 50;
+/** The errors of a tier with an empty field. */
+const EMPTY_TIER_KEYS = ['must have either min_minor or min_quantity', 'must have either off_minor or off_bps'];
 
 /** Returns a cart with one product to which the promotion applies, if there is one. @param {any} promotion */
 function useSample({ scope, prices, currency }) {
@@ -65,8 +67,7 @@ export function Simulator({ promotion }) {
   );
   // Empty fields are no mistake while the rule is being written.
   const isUnfinished = error?.body?.errors?.some(
-    (/** @type {{ code: string, message: string }} */ one) =>
-      one.code === 'REQUIRED' || one.message.startsWith('must have either'),
+    (/** @type {{ code: string, key: string }} */ one) => one.code === 'REQUIRED' || EMPTY_TIER_KEYS.includes(one.key),
   );
   return html`
     <section class="card simulator" aria-label=${t('Try it')}>

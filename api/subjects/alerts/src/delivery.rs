@@ -189,7 +189,7 @@ async fn page(api: &ApiState, url: &str, events: Vec<Value>) -> Result<(), Strin
         let request = api.part::<PagerDutyClient>().0.post(url).await?;
         let sent = request.header(CONTENT_TYPE, "application/json").body(event.to_string()).send().await;
         let unreachable = "cannot reach PagerDuty: check the address, and the node's firewall";
-        let response = sent.map_err(|error| TargetClient::refusal(&error).unwrap_or_else(|| unreachable.to_owned()))?;
+        let response = sent.map_err(|error| TargetClient::refusal(&error).unwrap_or(unreachable.into()))?;
         match response.status().as_u16() {
             200..=299 => {}
             400 => return Err("PagerDuty rejected the event with HTTP 400: check the routing key".to_owned()),

@@ -13,7 +13,7 @@ use agora_api_base::{
 };
 use agora_api_notifications::channels;
 use agora_domain::{
-    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
+    document::{DocumentBody, DocumentId, DocumentRequest},
     messages::Medium,
     shop::ShopLanguage,
 };

@@ -11,7 +11,7 @@ use agora_api_base::{
 };
 use agora_domain::{
     automations::{Automation, AutomationAction, AutomationRun, AutomationStep},
-    document::{DocumentOperation, DocumentRequest, ListKey},
+    document::{DocumentRequest, ListKey},
     id::PrefixedId,
     messages::Medium,
     people::Permission,

@@ -32,7 +32,6 @@ use agora_domain::{
 use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::json;
 
 const PATH: &str = "/api/v2/enquiries";
 const ONE: &str = "/api/v2/enquiries/{enquiry_id}";

@@ -22,7 +22,6 @@ use agora_api_base::{
 };
 use agora_domain::{Command, Uid, buyers::Customer};
 use parking_lot::Mutex;
-use serde_json::json;
 use tokio::time::Instant;
 
 /// Maximum number of e-mails of one scene and subject in a period.

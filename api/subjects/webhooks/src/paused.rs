@@ -4,12 +4,11 @@
 
 use agora_actors::ReadView;
 use agora_api_base::{
-    documents::json_text,
     kinds::{Sink, SinkAction, WEBHOOKS_MAX, Webhook, WebhookAction, WebhookFault, WebhookStatus},
     paused::PausedWork,
     response::{problem::ApiResult, text::Trace},
 };
-use agora_domain::document::{DocumentOperation, DocumentRequest, ListKey};
+use agora_domain::document::{DocumentRequest, ListKey};
 
 pub fn paused(view: &ReadView, lineage: u128) -> ApiResult<Vec<PausedWork>> {
     let lineage = Trace(lineage).to_string();

@@ -13,7 +13,7 @@ use agora_api_base::{
     response::{
         money::GivenMoney,
         page::{CountedPageView, PageView},
-        problem::{ApiResult, Problem, Success},
+        problem::{ApiResult, Problem},
         schema::{about, one_of},
         typed::{Created, Json},
     },

@@ -5,7 +5,6 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use agora_actors::ReadView;
 use agora_api_base::{
     config::ApiConfig,
-    documents::json_text,
     kinds::{ChannelAction, ChannelStatus, NotificationChannel},
     parts::Part,
     paused::PausedWork,
@@ -17,7 +16,7 @@ use agora_api_base::{
 use agora_connectors::{MessageClient, MessageNetwork, OutgoingMessage, ProviderKeys, SendFailure};
 use agora_domain::{
     Uid,
-    document::{DocumentOperation, DocumentRequest, ListKey},
+    document::{DocumentRequest, ListKey},
     messages::ChannelService,
 };
 use parking_lot::Mutex;

@@ -3,11 +3,7 @@
 use agora_actors::Written;
 use agora_api_base::{
     endpoint::{Call, odd_answer},
-    response::{
-        problem::{ApiResult, Success},
-        reply::Reply,
-        typed::TypedReply,
-    },
+    response::{problem::ApiResult, typed::TypedReply},
 };
 use agora_domain::Answer;
 

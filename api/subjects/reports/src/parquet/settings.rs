@@ -22,7 +22,7 @@ use agora_api_base::{
     },
 };
 use agora_domain::{
-    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    document::{DocumentBody, DocumentRequest},
     people::{Permission, Role},
     time::Timestamp,
 };
