@@ -4,7 +4,7 @@ use agora_domain::{
     Change, Document, DocumentCommand, Entity, Kind, OrderId, Rejection, Uid,
     annotation::{AnnotatedKind, Annotation, AnnotationChange},
     catalogue::Product,
-    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentRequest, RefusalCode},
+    document::{AUDIT_LEVEL, CodedRefusal, DocumentRequest, RefusalCode},
     transaction::Outcome,
 };
 use serde_json::json;

@@ -8,7 +8,7 @@
 use agora_domain::{
     Kind, Rejection, Sku, SkuId, Uid,
     catalogue::{BulkAction, BulkChange, BulkFailure, BulkStatus, ImportPart, Product, ProductFields, VariantSale},
-    document::{CodedRefusal, DocumentBody, DocumentOperation, DocumentRequest, RefusalCode},
+    document::{CodedRefusal, DocumentOperation, DocumentRequest, RefusalCode},
     json_reader::from_json,
     transaction::Outcome,
 };

@@ -5,7 +5,7 @@ use agora_domain::{
     AccountId, Command, OrderId, SkuId, Uid,
     annotation::{AnnotatedKind, Annotation, AnnotationChange},
     catalogue::Product,
-    document::{CodedRefusal, DocumentBody, DocumentRequest, RefusalCode},
+    document::{CodedRefusal, DocumentRequest, RefusalCode},
     fulfilment::Shipment,
     payments::Refund,
 };
