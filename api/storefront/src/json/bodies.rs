@@ -1,10 +1,10 @@
-//! The bodies of the public catalogue. Each field is named here, so that a new field of a product
-//! is not published by accident.
+//! The bodies of the public catalogue. Each field is named here or in `PRODUCT_TEXTS`, so that a new
+//! field of a product is not published by accident.
 
 use agora_api_base::response::{money::MoneyView, page::CountedPageView, text::Text, time::Time};
 use agora_domain::{
     Currency, SkuId,
-    catalogue::WithdrawalException,
+    catalogue::{ProductTexts, WithdrawalException},
     document::DocumentId,
     fields::FieldValues,
     pricing::{DeliveryDays, FlashSale, MissedBalance},
@@ -271,12 +271,9 @@ pub struct StorefrontProduct<'a> {
     /// Warnings and safety information, as plain text.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub safety_warnings: Option<&'a str>,
-    /// Replaces `title` in search results.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub seo_title: Option<&'a str>,
-    /// Replaces `description` in search results.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub seo_description: Option<&'a str>,
+    #[serde(flatten)]
+    #[schemars(schema_with = "ProductTexts::shown_schema")]
+    pub texts: ProductTexts,
     /// The maker of the product.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub manufacturer: Option<StorefrontParty>,

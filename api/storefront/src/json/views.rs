@@ -3,7 +3,7 @@
 use agora_api_base::response::{money::MoneyView, problem::ApiResult, text::Text, time::Time};
 use agora_domain::{
     Money, SkuId,
-    catalogue::{ContentMeasure, Product, ProductPicture, sku_name},
+    catalogue::{ContentMeasure, Product, ProductPicture, ProductTexts, sku_name},
     fields::FieldOwner,
     markdown::render,
     pricing::RuleStatus,
@@ -192,8 +192,7 @@ impl CatalogueJson<'_> {
             variants: Vec::from_iter(product.variants.iter().map(|variant| self.variant(product, variant))),
             withdrawal_exception: content.withdrawal_exception,
             safety_warnings: content.safety_warnings.as_deref(),
-            seo_title: content.seo_title.as_deref(),
-            seo_description: content.seo_description.as_deref(),
+            texts: ProductTexts::of(content),
             manufacturer: maker.map(|one| party([&one.name, &one.postal_address, &one.electronic_address])),
             responsible_person: person.map(|one| party([&one.name, &one.postal_address, &one.electronic_address])),
         })
