@@ -18,7 +18,7 @@ impl ErrorText {
         Self { key: Cow::Borrowed(key), values: Vec::new() }
     }
 
-    /// Passes on the words of another program, which have no key.
+    /// Passes on a finished text, such as the words of another program. It is its own key.
     pub fn verbatim(text: impl Display) -> Self {
         Self { key: Cow::Owned(text.to_string()), values: Vec::new() }
     }
@@ -74,27 +74,9 @@ impl From<ErrorText> for String {
     }
 }
 
-impl From<&str> for ErrorText {
-    fn from(key: &str) -> Self {
-        Self::verbatim(key)
-    }
-}
-
-impl From<String> for ErrorText {
-    fn from(text: String) -> Self {
-        Self::verbatim(text)
-    }
-}
-
-impl From<&String> for ErrorText {
-    fn from(text: &String) -> Self {
-        Self::verbatim(text)
-    }
-}
-
-impl From<fmt::Arguments<'_>> for ErrorText {
-    fn from(text: fmt::Arguments<'_>) -> Self {
-        Self::verbatim(text)
+impl From<&'static str> for ErrorText {
+    fn from(key: &'static str) -> Self {
+        Self::new(key)
     }
 }
 
@@ -107,5 +89,13 @@ mod tests {
         let text = ErrorText::new("{name} needs {{link}} or {max} {").with("name", "{max}").with("max", 3);
         assert_eq!(text.to_string(), "{max} needs {{link}} or 3 {");
         assert_eq!(ErrorText::verbatim("no {max}").to_string(), "no {max}");
+    }
+
+    #[test]
+    fn the_parts_of_a_sentence_have_one_key() {
+        let start = ErrorText::new("row {row}: ").with("row", 2);
+        let text = start.followed_by(ErrorText::new("at most {max}").with("max", 3));
+        assert_eq!(text.key(), "row {row}: at most {max}");
+        assert_eq!(text.to_string(), "row 2: at most 3");
     }
 }

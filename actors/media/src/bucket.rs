@@ -4,7 +4,10 @@
 use std::{error::Error as _, iter::successors, time::Duration};
 
 use agora_connectors::{OutletError, OutletFault, TargetClient, root_cause};
-use agora_domain::bucket::{BucketAddressing, BucketTarget};
+use agora_domain::{
+    ErrorText,
+    bucket::{BucketAddressing, BucketTarget},
+};
 use futures_util::future::{BoxFuture, FutureExt};
 use object_store::{Error, path::Path};
 use tokio::time::timeout;
@@ -24,7 +27,7 @@ impl BucketWriter {
     ///
     /// # Errors
     /// A message for the person who gave the endpoint.
-    pub fn new(target: &BucketTarget, secret: &str, client: &TargetClient) -> Result<Self, String> {
+    pub fn new(target: &BucketTarget, secret: &str, client: &TargetClient) -> Result<Self, ErrorText> {
         let BucketTarget { endpoint, region, bucket, prefix, addressing, key_id } = target.clone();
         let addressing = match addressing {
             BucketAddressing::Auto => S3Addressing::Auto,
@@ -36,7 +39,10 @@ impl BucketWriter {
         let settings =
             S3Settings { bucket, endpoint, addressing, region, prefix, key_id, secret, ..S3Settings::default() };
         let http = client.direct_to(&settings.request_endpoint().unwrap_or_default())?;
-        Ok(Self { store: settings.store(StoreRoutes::direct(http))?, prefix: settings.prefix })
+        Ok(Self {
+            store: settings.store(StoreRoutes::direct(http)).map_err(ErrorText::verbatim)?,
+            prefix: settings.prefix,
+        })
     }
 
     /// Stores an object under the prefix, whole or not at all. It replaces one of the same name.

@@ -45,25 +45,35 @@ pub enum RateFileError {
 
 impl RateFileError {
     pub fn text(&self) -> ErrorText {
-        let of_row = |row: &u64, key| ErrorText::new(key).with("row", row);
-        let of_value = |row, value: &str, key| of_row(row, key).with("value", value);
         match self {
             Self::File(error) => ErrorText::verbatim(error),
             Self::NoRates => ErrorText::new(
                 "the file has no rates of US ZIP codes: it needs columns such as State, ZipCode and Rate",
             ),
-            Self::State(row, value) => of_value(row, value, "row {row}: \"{value}\" is no US state such as NY"),
-            Self::Postcode(row, value) => of_value(row, value, "row {row}: \"{value}\" is no ZIP code of five digits"),
+            Self::State(row, value) => {
+                ErrorText::new("row {row}: \"{value}\" is no US state such as NY").with("row", row).with("value", value)
+            }
+            Self::Postcode(row, value) => ErrorText::new("row {row}: \"{value}\" is no ZIP code of five digits")
+                .with("row", row)
+                .with("value", value),
             Self::Rate(row, value) => {
-                of_value(row, value, "row {row}: \"{value}\" is no rate up to 20%, such as 0.08875 or 8.875%")
+                ErrorText::new("row {row}: \"{value}\" is no rate up to 20%, such as 0.08875 or 8.875%")
+                    .with("row", row)
+                    .with("value", value)
             }
-            Self::Priority(row, value) => of_value(row, value, "row {row}: \"{value}\" is no priority from 0 to 99"),
+            Self::Priority(row, value) => ErrorText::new("row {row}: \"{value}\" is no priority from 0 to 99")
+                .with("row", row)
+                .with("value", value),
             Self::ExtraCells(row) => {
-                of_row(row, "row {row} has more cells than columns: put values with a comma in quotation marks")
+                ErrorText::new("row {row} has more cells than columns: put values with a comma in quotation marks")
+                    .with("row", row)
             }
-            Self::Compound(row) => of_row(row, "row {row}: a tax on another tax is not supported: set Compound to 0"),
+            Self::Compound(row) => {
+                ErrorText::new("row {row}: a tax on another tax is not supported: set Compound to 0").with("row", row)
+            }
             Self::Rounded(row) => {
-                of_row(row, "row {row}: the workbook hides decimals of a number: show them all, and save it again")
+                ErrorText::new("row {row}: the workbook hides decimals of a number: show them all, and save it again")
+                    .with("row", row)
             }
         }
     }

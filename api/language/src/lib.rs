@@ -12,7 +12,7 @@ mod languages;
 mod text;
 
 pub use self::{
-    error_keys::{KeyedMessage, error_key, write_with_key},
+    error_keys::{KeyedMessage, write_with_key},
     facts::{AmountFormat, LanguageFacts, LanguageFormats, PLURAL_NUMBERS, Plural, SymbolPlace},
     language::{AreaTexts, Language, TextArea, TextSource, UploadedTexts},
     languages::{Languages, set_built_in},

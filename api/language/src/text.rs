@@ -40,7 +40,7 @@ impl CatalogueText {
 
 /// Returns the text before the first placeholder, then each name with the text that follows it. A brace
 /// that is never closed counts as the empty name.
-pub(crate) fn split(text: &str) -> (&str, impl Iterator<Item = (&str, &str)>) {
+fn split(text: &str) -> (&str, impl Iterator<Item = (&str, &str)>) {
     let mut parts = text.split('{');
     (parts.next().unwrap_or_default(), parts.map(|part| part.split_once('}').unwrap_or(("", part))))
 }

@@ -255,7 +255,7 @@ fn patterns_omit_bookkeeping_and_no_filter_matches_a_cursor() {
     assert!(matches("*", "order.order.paid") && matches("buyers.*", "buyers.customer.created"));
     assert!(!matches("*", "shop.feed_cursor.changed") && !matches("shop.*", "shop.feed_cursor.changed"));
     for name in ["shop.feed_cursor.changed", "shop.feed_cursor.*"] {
-        assert!(TypeFilter::parse([name]).unwrap_err().starts_with("filters never select"), "{name}");
+        assert!(TypeFilter::parse([name]).unwrap_err().key().starts_with("filters never select"), "{name}");
     }
 }
 

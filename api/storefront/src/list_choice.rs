@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use agora_api_base::{request::query::Query, response::problem::ApiResult, shared::product_search::ProductSearch};
-use agora_domain::{Currency, Money, Uid, id::PrefixedId};
+use agora_domain::{Currency, ErrorText, Money, Uid, id::PrefixedId};
 use agora_views::{
     products::{FILTERS_MAX, ListScope, ProductQuery, ProductSorting},
     text::folded,
@@ -126,8 +126,9 @@ impl<'a> ListChoice<'a> {
         let offered = ListOrder::offered(text, has_own_order);
         let order = query.read_choice("sort", &ListOrder::ALL, ListOrder::name)?.filter(|one| offered.contains(one));
         let only_available = query.read_switch("available", "available products")?;
-        let must_be = format!("at most {FILTERS_MAX} values such as Colour:Red, separated by |");
-        let filters = query.read_given("filter", &must_be, |given| {
+        let must_be =
+            ErrorText::new("at most {max} values such as Colour:Red, separated by |").with("max", FILTERS_MAX);
+        let filters = query.read_given("filter", must_be, |given| {
             Some(filters_in(given)).filter(|all| all.len() <= FILTERS_MAX && all.iter().all(|one| one.contains(':')))
         })?;
         let price = |name: &'static str| {

@@ -23,6 +23,10 @@ pub fn unavailable(reason: impl ToString) -> Error {
     Error::Engine { engine: UNAVAILABLE, what: reason.to_string() }
 }
 
+pub fn is_unavailable(error: &Error) -> bool {
+    matches!(error, Error::Engine { engine: UNAVAILABLE, .. })
+}
+
 /// The place of the segments. Its methods block.
 pub trait SegmentStore: Send + Sync {
     /// Returns the rows of a segment, after checking their hash.

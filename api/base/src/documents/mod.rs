@@ -162,7 +162,7 @@ impl FieldChanges {
     /// 400 with all errors of the body, and if it changes nothing.
     pub fn done(self, mut check: Check) -> ApiResult<Self> {
         if self.0.is_empty() {
-            check.wrong(format_args!(""), "REQUIRED", format_args!("must have at least one field"));
+            check.wrong(format_args!(""), "REQUIRED", "must have at least one field");
         }
         Ok(check.done(Some(self))?)
     }

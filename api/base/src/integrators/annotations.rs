@@ -2,7 +2,7 @@
 
 use agora_actors::{Consistency, ReadView};
 use agora_domain::{
-    AccountId, Command, OrderId, SkuId, Uid,
+    AccountId, Command, ErrorText, OrderId, SkuId, Uid,
     annotation::{AnnotatedKind, Annotation, AnnotationChange},
     catalogue::Product,
     document::{CodedRefusal, DocumentRequest, RefusalCode},
@@ -66,7 +66,7 @@ async fn change(
     let AnnotationPatch { external_id: Omittable(external_id), metadata: Omittable(metadata) } = sent.parse()?;
     let mut check = Check::default();
     if external_id.is_none() && metadata.is_none() {
-        check.wrong(format_args!(""), "REQUIRED", format_args!("must have at least one field"));
+        check.wrong(format_args!(""), "REQUIRED", "must have at least one field");
     }
     let change = fields::read(&mut check, "", kind, external_id, metadata);
     let change = check.done(Some(change))?;
@@ -92,7 +92,8 @@ fn check_version(rows: &ReadView, kind: AnnotatedKind, object: Uid, expected: &E
         AnnotatedKind::Shipment => rows.document::<Shipment>(object.into())?.map_or(0, |document| document.version),
         AnnotatedKind::Refund => rows.document::<Refund>(object.into())?.map_or(0, |document| document.version),
         AnnotatedKind::Customer | AnnotatedKind::Product | AnnotatedKind::Sku => {
-            let message = format!("to compare a version, send these fields in the PATCH of the {}", kind.as_str());
+            let message = ErrorText::new("to compare a version, send these fields in the PATCH of the {kind}")
+                .with("kind", kind.as_str());
             return Err(Problem::invalid(FieldError::header("If-Match", "INVALID", message)));
         }
     };

@@ -1,6 +1,6 @@
 //! Accepts `customer_id` in the request bodies that have an older name for the buyer.
 
-use agora_domain::{AccountId, id::PrefixedId};
+use agora_domain::{AccountId, ErrorText, id::PrefixedId};
 use schemars::JsonSchema;
 use serde_json::{Map, Value};
 
@@ -62,9 +62,10 @@ fn rename(check: &mut Check, at: &str, fields: &mut Map<String, Value>, older: &
     let Some(buyer) = fields.remove("customer_id") else { return };
     let is_id = buyer.as_str().is_some_and(|id| AccountId::parse_prefixed(id).is_ok());
     if !is_id && !buyer.is_null() {
-        check.wrong(format_args!("{at}/customer_id"), "INVALID_ID", format_args!("must be an id such as acc_01…"));
+        check.wrong(format_args!("{at}/customer_id"), "INVALID_ID", "must be an id such as acc_01…");
     } else if fields.get(older).is_some_and(|other| *other != buyer) {
-        let message = format_args!("differs from {older}, which means the same: send only one of them");
+        let message =
+            ErrorText::new("differs from {older}, which means the same: send only one of them").with("older", older);
         check.wrong(format_args!("{at}/customer_id"), "INVALID", message);
     }
     fields.insert(older.to_owned(), buyer);

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use agora_domain::{
+    ErrorText,
     annotation::{
         AnnotatedKind, Annotation, AnnotationChange, METADATA_KEY_CHARS_MAX, METADATA_KEYS_MAX,
         METADATA_VALUE_CHARS_MAX,
@@ -47,20 +48,20 @@ pub fn read(
         Some(Value::String(id)) => {
             change.external_id = check.label(format_args!("{at}/external_id"), &id, NAME_CHARS_MAX);
         }
-        Some(_) => check.wrong(format_args!("{at}/external_id"), "WRONG_TYPE", format_args!("must be a text or null")),
+        Some(_) => check.wrong(format_args!("{at}/external_id"), "WRONG_TYPE", "must be a text or null"),
     }
     match metadata {
         None => {}
         Some(Value::Null) => change.clears_metadata = true,
         Some(Value::Object(entries)) if entries.len() > METADATA_KEYS_MAX => {
-            let message = format_args!("must have at most {METADATA_KEYS_MAX} keys");
+            let message = ErrorText::new("must have at most {max} keys").with("max", METADATA_KEYS_MAX);
             check.wrong(format_args!("{at}/metadata"), "TOO_MANY", message);
         }
         Some(Value::Object(entries)) => {
             change.metadata =
                 entries.into_iter().filter_map(|(key, value)| read_entry(check, at, key, value)).collect();
         }
-        Some(_) => check.wrong(format_args!("{at}/metadata"), "WRONG_TYPE", format_args!("must be an object or null")),
+        Some(_) => check.wrong(format_args!("{at}/metadata"), "WRONG_TYPE", "must be an object or null"),
     }
     change
 }
@@ -69,9 +70,9 @@ fn read_entry(check: &mut Check, at: &str, key: String, value: Value) -> Option<
     // `serde_json` gives a meaning to some names that begin with `$`.
     let is_plain = !key.starts_with('$') && !key.chars().any(char::is_control);
     if !is_plain || !(1..=METADATA_KEY_CHARS_MAX).contains(&key.chars().count()) {
-        let message = format_args!(
-            "keys must have 1 to {METADATA_KEY_CHARS_MAX} characters, no control characters, and no $ at the start"
-        );
+        let message =
+            ErrorText::new("keys must have 1 to {max} characters, no control characters, and no $ at the start")
+                .with("max", METADATA_KEY_CHARS_MAX);
         check.wrong(format_args!("{at}/metadata"), "INVALID", message);
         return None;
     }
@@ -82,7 +83,7 @@ fn read_entry(check: &mut Check, at: &str, key: String, value: Value) -> Option<
             Some((key, check.long_text(format_args!("{at}/metadata/{name}"), value, METADATA_VALUE_CHARS_MAX)?))
         }
         _ => {
-            check.wrong(format_args!("{at}/metadata/{name}"), "WRONG_TYPE", format_args!("must be a text or null"));
+            check.wrong(format_args!("{at}/metadata/{name}"), "WRONG_TYPE", "must be a text or null");
             None
         }
     }

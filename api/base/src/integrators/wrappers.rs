@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use agora_actors::{Consistency, ReadView};
 use agora_domain::{
-    AUDIT_LEVEL, Uid,
+    AUDIT_LEVEL, ErrorText, Uid,
     annotation::{AnnotatedKind, Annotation, AnnotationChange},
     command::BATCH_ORDERS_MAX,
     document::ListKey,
@@ -284,7 +284,7 @@ async fn list(
         if kind == AnnotatedKind::Order {
             return read(call, next, resource).await;
         }
-        let message = format!("external_id allows no other filter: leave out {other}");
+        let message = ErrorText::new("external_id allows no other filter: leave out {other}").with("other", other);
         return Err(Problem::invalid(FieldError::parameter(*other, "INVALID", message)));
     }
 

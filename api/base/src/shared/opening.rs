@@ -2,7 +2,7 @@
 //! while they cannot.
 
 use agora_domain::{
-    Document,
+    Document, ErrorText,
     command::{NAME_CHARS_MAX, TEXT_CHARS_MAX},
     document::DocumentBody,
     form,
@@ -118,7 +118,7 @@ async fn change(
             None => stored["password_hash"].as_str().map(str::to_owned),
         };
         if mode == OpeningMode::Password && password_hash.is_none() {
-            reader.wrong("/password", "REQUIRED", "missing field `password`");
+            reader.wrong("/password", "REQUIRED", ErrorText::new("missing field `{name}`").with("name", "password"));
         }
         Ok(message.map(|message| OpeningSettings { mode, message, password_hash }))
     })?;

@@ -39,8 +39,8 @@ use agora_api_base::{
     web::{serve_text, shop_address},
 };
 use agora_domain::{
-    SkuId, Uid, catalogue::Category, fields::FieldOwner, id::PrefixedId, people::Permission, reviews::ReviewFilter,
-    shop::ShopLanguage,
+    ErrorText, SkuId, Uid, catalogue::Category, fields::FieldOwner, id::PrefixedId, people::Permission,
+    reviews::ReviewFilter, shop::ShopLanguage,
 };
 use agora_views::ViewExtent;
 use http::{
@@ -279,9 +279,11 @@ async fn categories(call: Call) -> ApiResult<Json<StorefrontCategories>> {
 async fn products(call: Call) -> ApiResult<Json<StorefrontProductPage<'static>>> {
     let query = call.query()?;
     let (category, is_counted) = (category_in(&query, "category")?, is_counted(&query)?);
-    let limit = query.read("limit", &format!("a whole number from 1 to {PAGE_PRODUCTS_MAX}"), |text| {
-        text.parse::<usize>().ok().filter(|limit| (1..=PAGE_PRODUCTS_MAX).contains(limit))
-    })?;
+    let limit = query.read(
+        "limit",
+        ErrorText::new("a whole number from 1 to {max}").with("max", PAGE_PRODUCTS_MAX),
+        |text| text.parse::<usize>().ok().filter(|limit| (1..=PAGE_PRODUCTS_MAX).contains(limit)),
+    )?;
     let limit = limit.unwrap_or(TILES_MAX);
     let text = query.search_text()?.unwrap_or_default();
     let stored = match category {

@@ -13,7 +13,7 @@ use agora_api_base::{
     },
 };
 use agora_api_pricing::conditions::{ConditionTrialResult, TRIALS, check_sees_people, trial_result};
-use agora_domain::{OrderId, Uid, automations::Automation, people::Permission, time::DAY_MS};
+use agora_domain::{ErrorText, OrderId, Uid, automations::Automation, people::Permission, time::DAY_MS};
 use http::Method;
 
 use crate::form::{FORM, variables_of};
@@ -46,7 +46,7 @@ async fn try_automation(call: Call, sent: SentBody<NewBody<Automation>>) -> ApiR
 
     let now_ms = call.api.shop.wall_ms();
     let query = call.query()?;
-    let days = query.read("days", &format!("a whole number from 1 to {DAYS_MAX}"), |text| {
+    let days = query.read("days", ErrorText::new("a whole number from 1 to {max}").with("max", DAYS_MAX), |text| {
         text.parse::<i64>().ok().filter(|days| (1..=DAYS_MAX).contains(days))
     })?;
     let cursor =

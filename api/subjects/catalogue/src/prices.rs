@@ -13,7 +13,7 @@ use agora_api_base::{
     },
 };
 use agora_domain::{
-    AccountId, Currency, SkuId,
+    AccountId, Currency, ErrorText, SkuId,
     agents::SelfPurchase,
     catalogue::{PRICE_CODE_CHARS_MAX, PriceQuery, PriceReason, price_candidates},
     id::PrefixedId,
@@ -83,14 +83,17 @@ async fn resolve(call: Call) -> ApiResult<Json<ResolvedPriceView>> {
         sku_id.ok_or_else(|| Problem::invalid(FieldError::parameter("sku_id", "REQUIRED", "sku_id is required")))?;
     let customer = query.read("customer_id", "the id of an account", |text| AccountId::parse_prefixed(text).ok())?;
     let code = |name| {
-        query.read(name, &format!("a code of 1 to {PRICE_CODE_CHARS_MAX} characters"), |text| {
+        let choices = format!("a code of 1 to {PRICE_CODE_CHARS_MAX} characters");
+        query.read(name, ErrorText::new("{choices}").with("choices", choices), |text| {
             (1..=PRICE_CODE_CHARS_MAX).contains(&text.len()).then(|| text.to_owned())
         })
     };
     let (level, tier) = (code("level")?, code("tier")?);
-    let quantity = query.read("qty", &format!("a whole number from 1 to {QUANTITY_UNITS_MAX}"), |text| {
-        text.parse().ok().filter(|quantity| (1..=QUANTITY_UNITS_MAX).contains(quantity))
-    })?;
+    let quantity = query.read(
+        "qty",
+        ErrorText::new("a whole number from 1 to {max}").with("max", QUANTITY_UNITS_MAX),
+        |text| text.parse().ok().filter(|quantity| (1..=QUANTITY_UNITS_MAX).contains(quantity)),
+    )?;
     let at = query.read("at", "a time such as 2026-11-10T16:00:00Z", timestamp)?;
     let currency: Option<Currency> = query.read("currency", "a currency such as CNY", |text| text.parse().ok())?;
 

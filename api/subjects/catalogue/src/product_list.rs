@@ -16,7 +16,7 @@ use agora_api_base::{
     },
 };
 use agora_domain::{
-    SkuId, Uid,
+    ErrorText, SkuId, Uid,
     catalogue::{Category, Product, ProductStatus},
     document::{DocumentBody, DocumentId},
     id::PrefixedId,
@@ -80,7 +80,11 @@ fn read_filter(query: &Query<'_>) -> ApiResult<ProductFilter> {
     let status = |text: &str| STATUSES.iter().find(|(name, _)| *name == text).map(|(_, status)| *status);
     let must_be = "DRAFT, ACTIVE or ARCHIVED";
     let one = query.read_given("status", must_be, status)?;
-    let mut statuses = query.read_list("status_in", &format!("a comma-separated list of {must_be}"), status)?;
+    let mut statuses = query.read_list(
+        "status_in",
+        ErrorText::new("a comma-separated list of {values}").with("values", must_be),
+        status,
+    )?;
     if let Some(one) = one {
         if !statuses.is_empty() && !statuses.contains(&one) {
             let message = "status must be one of status_in";

@@ -18,7 +18,7 @@ use agora_api_base::{
     shared::product_search::ProductSearch,
 };
 use agora_domain::{
-    Uid,
+    ErrorText, Uid,
     catalogue::{Category, Product},
     document::{AUDIT_LEVEL, DocumentBody, DocumentId},
     id::PrefixedId,
@@ -212,9 +212,11 @@ async fn search(call: Call) -> ApiResult<Json<FoundProductsView>> {
     let price_minor = amount("price_gte")?.unwrap_or(i64::MIN)..=amount("price_lte")?.unwrap_or(i64::MAX);
     let is_available = query.read_switch("available", "available products")?;
     let names = FACETS.map(|(name, _)| name).join(", ");
-    let facets = query.read_list("facets", &format!("a comma-separated list of {names}"), |text| {
-        FACETS.iter().find(|(name, _)| *name == text).map(|(_, facet)| *facet)
-    })?;
+    let facets = query.read_list(
+        "facets",
+        ErrorText::new("a comma-separated list of {values}").with("values", names),
+        |text| FACETS.iter().find(|(name, _)| *name == text).map(|(_, facet)| *facet),
+    )?;
     let sorting = query.read_sorting([
         ("relevance", (ProductSorting::Relevance, true)),
         ("price", (ProductSorting::Price, false)),

@@ -24,7 +24,7 @@ use agora_api_base::{
     },
 };
 use agora_domain::{
-    Document, Uid,
+    Document, ErrorText, Uid,
     catalogue::{Category, DescriptionFormat, PRODUCT_TEXTS, Product, ProductTexts, Translation},
     check::Check,
     command::NAME_CHARS_MAX,
@@ -270,10 +270,11 @@ async fn list(call: Call) -> ApiResult<Json<PageView<TranslationState>>> {
         "category" => Some(true),
         _ => None,
     })?;
-    let wanted = query.read("status", &format!("some of {}", STATUSES.join(", ")), |names| {
-        let known = |name: &str| STATUSES.iter().copied().find(|status| *status == name);
-        names.split(',').map(known).collect::<Option<Vec<_>>>()
-    })?;
+    let wanted =
+        query.read("status", ErrorText::new("some of {values}").with("values", STATUSES.join(", ")), |names| {
+            let known = |name: &str| STATUSES.iter().copied().find(|status| *status == name);
+            names.split(',').map(known).collect::<Option<Vec<_>>>()
+        })?;
     let show = |rows: &ReadView, document: &Document| -> ApiResult<Option<TranslationState>> {
         let (original, translation) = (OriginalTexts::of(document)?, rows.translation(document.id, language)?);
         let status = original.status(translation.as_ref());

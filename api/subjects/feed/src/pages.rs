@@ -13,7 +13,7 @@ use agora_api_base::{
     },
     state::ApiState,
 };
-use agora_domain::{Change, OrderEvent, people::Actor};
+use agora_domain::{Change, ErrorText, OrderEvent, people::Actor};
 use schemars::JsonSchema;
 use serde::Serialize;
 use tokio::time::Instant;
@@ -112,9 +112,10 @@ pub fn count_buyer(api: &ApiState, caller: Caller, item: &FeedItem) {
 pub fn wanted(call: &Call) -> ApiResult<Wanted> {
     let query = call.query()?;
     let after = query.read("after", "a log index such as 120331", |text| text.parse().ok())?;
-    let limit = query.read("limit", &format!("a whole number from 1 to {EVENTS_MAX}"), |text| {
-        text.parse().ok().filter(|limit| (1..=EVENTS_MAX).contains(limit))
-    })?;
+    let limit =
+        query.read("limit", ErrorText::new("a whole number from 1 to {max}").with("max", EVENTS_MAX), |text| {
+            text.parse().ok().filter(|limit| (1..=EVENTS_MAX).contains(limit))
+        })?;
     let wait = query.wait()?;
     // Empty on the first request of a consumer that sends the lineage of its last page.
     let lineage = query.read("lineage", "the lineage of an earlier page, 32 hex digits", |text| {

@@ -75,7 +75,7 @@ pub async fn smaller_copy(api: &ApiState, picture: Bytes) -> ApiResult<Bytes> {
 
 fn not_scaled(error: NotScaled) -> Box<Problem> {
     match error {
-        NotScaled::Refused(why) => Problem::invalid(FieldError::body("", "INVALID_PICTURE", why)),
+        NotScaled::Refused(why) => Problem::invalid(FieldError::body("", "INVALID_PICTURE", ErrorText::verbatim(why))),
         NotScaled::Failed(error) => store_problem(error),
     }
 }

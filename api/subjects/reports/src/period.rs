@@ -10,7 +10,7 @@ use agora_api_base::{
     shared::settings::settings_in,
     slots::WorkSlots,
 };
-use agora_domain::time::Timestamp;
+use agora_domain::{ErrorText, time::Timestamp};
 use serde_json::Value;
 
 /// Length of a period without `from`, in days.
@@ -31,7 +31,8 @@ pub fn parameter(name: &str) -> Option<Value> {
 pub fn read(call: &Call, query: &Query<'_>, rows: &ReadView) -> ApiResult<Range<i64>> {
     let zone = ShopZone::named(settings_in(rows, &call.api.shop)?.time_zone.as_deref());
     let bound = |name, is_end| {
-        query.read_given(name, "a date such as 2026-11-20, or a time in RFC 3339, from 1970 on", |text| {
+        let example = "2026-11-20, or a time in RFC 3339, from 1970 on";
+        query.read_given(name, ErrorText::new("a date such as {example}").with("example", example), |text| {
             zone.window_bound(text, is_end).map(Timestamp::ms)
         })
     };

@@ -28,7 +28,7 @@ use agora_api_base::{
     state::ApiState,
 };
 use agora_domain::{
-    Currency, OrderStatus,
+    Currency, ErrorText, OrderStatus,
     aftersales::{Aftersale, CaseStatus, OrderRevocation},
     agents::{Agent, AgentStatus, BalanceAdjustment, Commission, Withdrawal, WithdrawalStatus},
     automations::AutomationRun,
@@ -504,7 +504,7 @@ async fn live(call: Call) -> ApiResult<Json<LiveReportView<'static>>> {
         return Err(Problem::new(Code::Forbidden, "the live figures are those of the whole shop: use /reports/hourly"));
     }
     let names = ReportSpan::ALL.map(|(name, _)| name).join(", ");
-    let span = call.query()?.read_given("span", &format!("one of {names}"), |text| {
+    let span = call.query()?.read_given("span", ErrorText::new("one of {values}").with("values", names), |text| {
         ReportSpan::ALL.into_iter().find(|(name, _)| *name == text)
     })?;
     let (span_name, span) = span.unwrap_or(("day", ReportSpan::Day));

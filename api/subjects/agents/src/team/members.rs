@@ -20,7 +20,7 @@ use agora_api_base::{
     },
 };
 use agora_domain::{
-    AccountId, Document,
+    AccountId, Document, ErrorText,
     agents::{Agent, AgentStatus},
     buyers::Customer,
     document::{DocumentBody, DocumentId},
@@ -128,9 +128,9 @@ struct AgentTree {
 }
 
 async fn tree(call: Call, top: DocumentId<Agent>) -> ApiResult<Json<AgentTree>> {
-    let must_be = format!("a whole number from 1 to {DEPTH_MAX}");
+    let must_be = ErrorText::new("a whole number from 1 to {max}").with("max", DEPTH_MAX);
     let valid = |text: &str| text.parse::<usize>().ok().filter(|depth| (1..=DEPTH_MAX).contains(depth));
-    let depth = call.query()?.read_given("depth", &must_be, valid)?.unwrap_or(DEPTH_DEFAULT);
+    let depth = call.query()?.read_given("depth", must_be, valid)?.unwrap_or(DEPTH_DEFAULT);
     let rows = call.view(Reading::Many).await?;
     visible_agent(&call, &rows, top)?;
     let visible = visible_levels(&call)?;

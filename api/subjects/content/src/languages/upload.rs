@@ -161,12 +161,12 @@ fn drop_blanks(text: &mut CatalogueText) -> bool {
 fn fault_of(area: TextArea, key: &str, text: &CatalogueText, categories: &BTreeSet<Plural>) -> Option<ErrorText> {
     match text {
         CatalogueText::Plain(text) if area == TextArea::Messages => {
-            text_fault(key, text, Plural::Other).map(ErrorText::from).or_else(|| message_fault(key, text))
+            text_fault(key, text, Plural::Other).or_else(|| message_fault(key, text))
         }
         CatalogueText::Plain(text) if area == TextArea::Papers && text.chars().count() > PAPER_CHARS_MAX => {
             Some(ErrorText::new("must have at most {max} characters").with("max", PAPER_CHARS_MAX))
         }
-        CatalogueText::Plain(text) => text_fault(key, text, Plural::Other).map(ErrorText::from),
+        CatalogueText::Plain(text) => text_fault(key, text, Plural::Other),
         CatalogueText::Forms(forms) if key.contains("{n}") || key.contains('|') => {
             let missing = categories.iter().filter(|category| !forms.contains_key(category));
             let missing: Vec<&str> = missing.map(|category| Plural::NAMES[*category as usize]).collect();
@@ -176,7 +176,7 @@ fn fault_of(area: TextArea, key: &str, text: &CatalogueText, categories: &BTreeS
             if forms.values().any(|form| form.contains('|')) {
                 return Some("must have no | in a plural form".into());
             }
-            forms.iter().find_map(|(category, form)| text_fault(key, form, *category)).map(ErrorText::from)
+            forms.iter().find_map(|(category, form)| text_fault(key, form, *category))
         }
         CatalogueText::Forms(_) | CatalogueText::Keys(_) => Some("must be one text, without plural forms".into()),
     }

@@ -2,7 +2,7 @@
 
 use std::{borrow::Cow, collections::BTreeSet};
 
-use agora_domain::{Change, document::DocumentBody, feed_cursor::FeedCursor};
+use agora_domain::{Change, ErrorText, document::DocumentBody, feed_cursor::FeedCursor};
 
 use super::types::{KnownEventType, PAYMENTS_ALIAS, all_types, event_type, without_alias};
 
@@ -23,12 +23,13 @@ impl TypeFilter {
     ///
     /// # Errors
     /// A message for the client: there are too many names, or one of them selects nothing.
-    pub fn parse(names: impl IntoIterator<Item = impl AsRef<str>>) -> Result<Self, String> {
+    pub fn parse(names: impl IntoIterator<Item = impl AsRef<str>>) -> Result<Self, ErrorText> {
         let (cursors, known): (Vec<_>, Vec<_>) = all_types().partition(|one| one.aggregate == FeedCursor::KIND.name);
         let mut filter = Self::default();
         for (count, name) in names.into_iter().enumerate() {
             if count == NAMES_MAX {
-                return Err(format!("at most {NAMES_MAX} event types can be named: use a prefix such as order.*"));
+                return Err(ErrorText::new("at most {max} event types can be named: use a prefix such as order.*")
+                    .with("max", NAMES_MAX));
             }
             if name.as_ref() == PAYMENTS_ALIAS {
                 filter.has_payments = true;
@@ -37,11 +38,12 @@ impl TypeFilter {
             let selected = select(&known, name.as_ref());
             if selected.is_empty() {
                 if !select(&cursors, name.as_ref()).is_empty() {
-                    return Err("filters never select shop.feed_cursor.*: read /changes without a filter".to_owned());
+                    return Err("filters never select shop.feed_cursor.*: read /changes without a filter".into());
                 }
                 let all: Vec<&str> = known.iter().map(|one| &*one.name).collect();
-                let (name, all) = (name.as_ref(), all.join(", "));
-                return Err(format!("{name:.80} is no event type; use *, a prefix such as order.*, or some of: {all}"));
+                let message =
+                    ErrorText::new("{name} is no event type; use *, a prefix such as order.*, or some of: {all}");
+                return Err(message.with("name", format_args!("{:.80}", name.as_ref())).with("all", all.join(", ")));
             }
             filter.types.extend(selected.into_iter().map(|one| one.name.clone()));
         }

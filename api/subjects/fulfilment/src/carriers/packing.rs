@@ -193,10 +193,11 @@ impl Packing {
 
 /// Reads the selected orders from `view`, and returns what `finish` makes of them.
 async fn collect<T: Send + 'static>(call: &Call, view: ReadView, finish: fn(Packing) -> ApiResult<T>) -> ApiResult<T> {
-    let (query, must_be) = (call.query()?, format!("1 to {ORDERS_MAX} numbers of orders, separated by commas"));
-    let ids = query.read_list("order_nos", &must_be, |text| OrderId::parse_number_or_id(text).ok())?;
+    let query = call.query()?;
+    let must_be = ErrorText::new("1 to {max} numbers of orders, separated by commas").with("max", ORDERS_MAX);
+    let ids = query.read_list("order_nos", must_be.clone(), |text| OrderId::parse_number_or_id(text).ok())?;
     if !(1..=ORDERS_MAX).contains(&ids.len()) {
-        let message = ErrorText::new("order_nos must be {rule}").with("rule", must_be);
+        let message = ErrorText::new("order_nos must be ").followed_by(must_be);
         return Err(Problem::invalid(FieldError::parameter("order_nos", "INVALID", message)));
     }
     let location = query.location()?;

@@ -126,10 +126,10 @@ async fn order_label(call: Call, id: DocumentId<Shipment>) -> ApiResult<Reply> {
 }
 
 async fn print_many(call: Call, kind: PaperKind) -> ApiResult<Reply> {
-    let must_be = format!("1 to {SHIPMENTS_MAX} ids of shipments, separated by commas");
-    let ids = call.query()?.read_list("ids", &must_be, |text| DocumentId::parse_prefixed(text).ok())?;
+    let must_be = ErrorText::new("1 to {max} ids of shipments, separated by commas").with("max", SHIPMENTS_MAX);
+    let ids = call.query()?.read_list("ids", must_be.clone(), |text| DocumentId::parse_prefixed(text).ok())?;
     if !(1..=SHIPMENTS_MAX).contains(&ids.len()) {
-        let message = ErrorText::new("ids must be {rule}").with("rule", must_be);
+        let message = ErrorText::new("ids must be ").followed_by(must_be);
         return Err(Problem::invalid(FieldError::parameter("ids", "INVALID", message)));
     }
     print(call, ids, kind).await

@@ -12,7 +12,7 @@ use agora_api_base::{
     },
     shared::settings::settings_in,
 };
-use agora_domain::{Currency, catalogue::CompareAtKind, people::Permission};
+use agora_domain::{Currency, ErrorText, catalogue::CompareAtKind, people::Permission};
 use agora_files::{
     AmountUnit, ColumnField, ColumnMap, DateOrder, DecimalMark, FileReport, ImportAnswers, MarketCurrencies, PriceTag,
     ReadFile, TableMode, TextEncoding,
@@ -72,7 +72,8 @@ pub(super) fn parameter(name: &str) -> Option<Value> {
 pub fn answers(query: &Query<'_>) -> ApiResult<ImportAnswers> {
     let encoding = "the name of an encoding, such as utf-8, gb18030 or windows-1252";
     let fields = ColumnField::ALL.map(ColumnField::name).join(", ");
-    let map = format!("a list such as default_code=sku,3=price, with the fields {fields}");
+    let map =
+        ErrorText::new("a list such as default_code=sku,3=price, with the fields {fields}").with("fields", fields);
     // A form sends the parameters that have no value, too.
     fn read<T: std::str::FromStr>(text: &str) -> Option<Option<T>> {
         if text.is_empty() { Some(None) } else { text.parse().ok().map(Some) }
@@ -84,7 +85,7 @@ pub fn answers(query: &Query<'_>) -> ApiResult<ImportAnswers> {
         decimal: query.read("decimal", "point or comma", read::<DecimalMark>)?.flatten(),
         currency: query.read("currency", "a currency such as EUR", read::<Currency>)?.flatten(),
         unit: query.read("unit", "major or minor", read::<AmountUnit>)?.flatten(),
-        map: query.read("map", &map, read::<ColumnMap>)?.flatten(),
+        map: query.read("map", map, read::<ColumnMap>)?.flatten(),
         mode: query.read("mode", "products, changes, customers, orders or tracking", read::<TableMode>)?.flatten(),
         dates: query.read("dates", "dmy or mdy", read::<DateOrder>)?.flatten(),
         compare_at: query.read("compare_at", "unknown, prior or recommended", kind)?.flatten(),
@@ -129,9 +130,10 @@ enum Contents {
 
 pub async fn preview(mut call: Call) -> ApiResult<Json<FileReport<'static>>> {
     let query = call.query()?;
-    let listed = query.read("products", &format!("a whole number from 0 to {LISTED_MAX}"), |text| {
-        text.parse().ok().filter(|listed| *listed <= LISTED_MAX)
-    })?;
+    let listed =
+        query.read("products", ErrorText::new("a whole number from 0 to {max}").with("max", LISTED_MAX), |text| {
+            text.parse().ok().filter(|listed| *listed <= LISTED_MAX)
+        })?;
     let (mut answers, listed) = (answers(&query)?, listed.unwrap_or(LISTED_DEFAULT));
     let update_prices = switch(&query, "update_prices")?;
     let _permit = packed::permit(&call.api)?;

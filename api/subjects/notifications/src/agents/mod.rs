@@ -88,7 +88,7 @@ pub fn message(
             if event_type == "agent.withdrawal.changed" {
                 // If the archive of the feed is down, a second message is better than none.
                 let before = match view.content_as_of::<Withdrawal>(id, item.index - 1) {
-                    Err(error) if error.to_string().starts_with(agora_actors::read::ARCHIVE_UNAVAILABLE) => None,
+                    Err(error) if agora_actors::read::is_archive_unavailable(&error) => None,
                     before => before?,
                 };
                 if before.as_ref().and_then(decisions::of_withdrawal) == Some(decision) {

@@ -21,7 +21,7 @@ use agora_api_base::{
     shared::settings::settings_in,
 };
 use agora_domain::{
-    AccountId, Order, OrderId, OrderStatus, SkuId, Uid, annotation::AnnotatedKind, id::PrefixedId,
+    AccountId, ErrorText, Order, OrderId, OrderStatus, SkuId, Uid, annotation::AnnotatedKind, id::PrefixedId,
     money::AMOUNT_MINOR_MAX, people::Permission, shop::GeneralSettings,
 };
 use agora_views::{
@@ -117,8 +117,12 @@ impl Selection {
         let (account, has_names) = (account.or(caller.account), caller.permissions.has(Permission::CustomersRead));
         let parse_status = |text: &str| OrderStatus::ALL.into_iter().find(|status| status.as_str() == text);
         let names = OrderStatus::ALL.map(OrderStatus::as_str).join(", ");
-        let status = query.read("status", &format!("one of {names}"), parse_status)?;
-        let mut statuses = query.read_list("status_in", &format!("a comma-separated list of {names}"), parse_status)?;
+        let status = query.read("status", ErrorText::new("one of {values}").with("values", &names), parse_status)?;
+        let mut statuses = query.read_list(
+            "status_in",
+            ErrorText::new("a comma-separated list of {values}").with("values", &names),
+            parse_status,
+        )?;
         if let Some(status) = status {
             let is_possible = statuses.is_empty() || statuses.contains(&status);
             if !is_possible {

@@ -20,7 +20,7 @@ use agora_api_base::{
     shared::actor_view::{ActorNames, ActorView},
 };
 use agora_domain::{
-    AccountId, Money, Uid,
+    AccountId, ErrorText, Money, Uid,
     document::DocumentId,
     ledger::{LedgerAccount, Leg},
     order::PaymentMethod,
@@ -115,8 +115,8 @@ struct ReceiptSelection {
 
 impl ReceiptSelection {
     fn read(call: &Call) -> ApiResult<Self> {
-        let choices = format!("a list of {}", PaymentMethod::choices());
-        let mut methods = call.query()?.read_list("provider_in", &choices, PaymentMethod::named)?;
+        let choices = ErrorText::new("a list of {choices}").with("choices", PaymentMethod::choices());
+        let mut methods = call.query()?.read_list("provider_in", choices, PaymentMethod::named)?;
         if methods.is_empty() {
             methods = PaymentMethod::every().collect();
         }

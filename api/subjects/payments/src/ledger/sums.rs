@@ -14,7 +14,7 @@ use agora_api_base::{
     },
     shared::settings::settings_in,
 };
-use agora_domain::{Currency, ledger::LedgerRow};
+use agora_domain::{Currency, ErrorText, ledger::LedgerRow};
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::json;
@@ -90,8 +90,9 @@ async fn respond<V: Serialize>(call: &Call, show: fn(&[LedgerRow], u64) -> V) ->
     // Every node must return the same sums for the same `as_of`.
     let view = call.view(if is_past { Reading::One } else { Reading::Many }).await?;
     let zone = ShopZone::named(settings_in(&view, &call.api.shop)?.time_zone.as_deref());
-    let must_be = format!("a log index up to {}, a day such as 2026-11-20, or a time in RFC 3339", view.index());
-    let index = query.read_given("as_of", &must_be, |text| match text.parse::<u64>() {
+    let must_be = ErrorText::new("a log index up to {max}, a day such as 2026-11-20, or a time in RFC 3339")
+        .with("max", view.index());
+    let index = query.read_given("as_of", must_be, |text| match text.parse::<u64>() {
         Ok(index) => (index <= view.index()).then_some(Ok(index)),
         Err(_) => zone.period(text).map(|(_, after_ms)| view.index_at(after_ms - 1)),
     })?;

@@ -11,7 +11,7 @@ use agora_api_base::{
     },
 };
 use agora_domain::{
-    OrderId, Uid,
+    ErrorText, OrderId, Uid,
     document::ListKey,
     order::PaymentMethod,
     payments::{AttemptStatus, Payment},
@@ -36,8 +36,11 @@ impl PaymentSelection {
         let query = call.query()?;
         let order = call.order_in_query()?;
         let statuses = query.read_choices("status_in", &AttemptStatus::ALL, AttemptStatus::as_str)?;
-        let provider =
-            query.read_given("provider", &format!("one of {}", PaymentMethod::choices()), PaymentMethod::named)?;
+        let provider = query.read_given(
+            "provider",
+            ErrorText::new("one of {choices}").with("choices", PaymentMethod::choices()),
+            PaymentMethod::named,
+        )?;
         match order {
             Some(order) => call.check_order(order).await?,
             None if call.caller.account.is_some() => {

@@ -12,7 +12,7 @@ use agora_api_base::{
     state::ApiState,
 };
 use agora_domain::{
-    Command,
+    Command, ErrorText,
     document::AUDIT_LEVEL,
     id::PrefixedId,
     payments::{Comparison, ProviderAccount, ReconciledPeriod, StatementSource},
@@ -69,7 +69,7 @@ impl Comparer {
                 to_utc: to_utc.as_ref().map(|to_utc| to_utc as _),
             };
             let statement = read_statement(&file, &expected)
-                .map_err(|error| Problem::invalid(FieldError::body("", error.code(), format_args!("{error}"))))?;
+                .map_err(|error| Problem::invalid(FieldError::body("", error.code(), ErrorText::verbatim(&error))))?;
             books.compare(statement, source)
         })
         .await

@@ -27,7 +27,7 @@ use agora_api_base::{
     },
 };
 use agora_domain::{
-    Command,
+    Command, ErrorText,
     document::{DocumentBody, DocumentId, DocumentRequest, ListKey},
     form,
     id::PrefixedId,
@@ -110,8 +110,11 @@ async fn start(call: Call, JsonBody(body): JsonBody<NewReconciliation>) -> ApiRe
 async fn list(call: Call) -> ApiResult<Json<PageView<ReconciliationView>>> {
     let query = call.query()?;
     let provider = query.read_given("provider", periods::PROVIDERS, PaymentMethod::provider_named)?;
-    let statuses: Vec<ReconciliationStatus> =
-        query.read_list("status_in", &format!("a list of {}", STATUSES.join(", ")), named)?;
+    let statuses: Vec<ReconciliationStatus> = query.read_list(
+        "status_in",
+        ErrorText::new("a list of {values}").with("values", STATUSES.join(", ")),
+        named,
+    )?;
     documents::sorted_page_of::<Reconciliation, _>(&call, ListKey::ALL, true, |_, document| {
         let Reconciliation { period, status, .. } = document.read()?;
         let is_selected = provider.is_none_or(|provider| provider == period.provider)

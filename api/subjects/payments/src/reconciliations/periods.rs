@@ -117,8 +117,7 @@ impl NewReconciliation {
 
     fn account(&self, view: &ReadView, provider: PaymentMethod) -> ApiResult<Option<DocumentId<ProviderAccount>>> {
         if let Some(text) = &self.provider_account_id {
-            let id = DocumentId::parse_prefixed(text)
-                .map_err(|error| invalid("/provider_account_id", format_args!("{error}")))?;
+            let id = DocumentId::parse_prefixed(text).map_err(|error| invalid("/provider_account_id", error))?;
             return match view.content::<ProviderAccount>(id.uid())? {
                 Some(account) if account.provider == provider => Ok(Some(id)),
                 _ => Err(Problem::not_found(ProviderAccount::KIND.name, text)),

@@ -12,7 +12,7 @@ use agora_api_base::{
     shared::approvals::approval_rules,
 };
 use agora_domain::{
-    Document,
+    Document, ErrorText,
     calls::CallAttempts,
     document::{DocumentBody, DocumentId, ListKey},
     order::PaymentMethod,
@@ -51,8 +51,11 @@ impl RefundSelection {
         let query = call.query()?;
         let order = call.order_in_query()?;
         let statuses = query.read_choices("status_in", &RefundStatus::ALL, RefundStatus::as_str)?;
-        let provider =
-            query.read_given("provider", &format!("one of {}", PaymentMethod::choices()), PaymentMethod::named)?;
+        let provider = query.read_given(
+            "provider",
+            ErrorText::new("one of {choices}").with("choices", PaymentMethod::choices()),
+            PaymentMethod::named,
+        )?;
         let only_to_pay = query.read_switch("to_pay", "refunds that staff have to pay")?;
         let key = match (order, statuses.as_slice()) {
             (Some(order), _) => Refund::of_order(order),

@@ -17,7 +17,7 @@ use agora_api_base::{
     },
 };
 use agora_domain::{
-    Sku, SkuId,
+    ErrorText, Sku, SkuId,
     people::Permission,
     quota::QuotaKey,
     sku::{LocationId, LocationStock, QUANTITY_UNITS_MAX, SkuTerms},
@@ -348,9 +348,11 @@ async fn report(call: Call) -> ApiResult<Json<RestockReport>> {
     let query = call.query()?;
     let (goods, location) = (WantedGoods::read(&query)?, query.location()?);
     let (limit, format) = (query.limit()?, file_format(&query)?);
-    let lead_days = query.read_given("lead_time_days", &format!("a number from 1 to {SAFETY_DAYS_MAX}"), |text| {
-        text.parse::<u32>().ok().filter(|days| (1..=SAFETY_DAYS_MAX).contains(days))
-    })?;
+    let lead_days = query.read_given(
+        "lead_time_days",
+        ErrorText::new("a number from 1 to {max}").with("max", SAFETY_DAYS_MAX),
+        |text| text.parse::<u32>().ok().filter(|days| (1..=SAFETY_DAYS_MAX).contains(days)),
+    )?;
     let rows = call.view(Reading::Many).await?;
     let (rules, now_ms) = (call.api.shop.rules()?, call.api.shop.wall_ms());
     let of_plan = Arc::clone(&rules);

@@ -6,7 +6,7 @@ use agora_api_base::{
     request::{cursor::Cursor, headers::Reading},
     response::{problem::ApiResult, typed::Json},
 };
-use agora_domain::Uid;
+use agora_domain::{ErrorText, Uid};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -117,7 +117,11 @@ pub async fn drill(call: Call) -> ApiResult<Json<DrillView>> {
     if cell.steps.is_some() && level != ORDERS {
         return Err(invalid("level", "level must be orders for a cell that is not one of sales"));
     }
-    let nonzero = query.read_given("nonzero", &format!("one of {}", metrics::names().join(", ")), metrics::position)?;
+    let nonzero = query.read_given(
+        "nonzero",
+        ErrorText::new("one of {values}").with("values", metrics::names().join(", ")),
+        metrics::position,
+    )?;
     let sorted_by = nonzero.filter(|at| !METRICS[*at].needs_orders()).or_else(|| metrics::position("net_sales"));
     let (list, limit, format) =
         (format!("drill {} {nonzero:?} {token}", level.0), query.limit()?, file_format(&query)?);

@@ -7,7 +7,7 @@ use agora_api_base::{
     shared::buyers::language::buyer_language,
 };
 use agora_domain::{
-    SkuId, Uid,
+    ErrorText, SkuId, Uid,
     agents::Agent,
     catalogue::{Category, Product},
     document::DocumentBody,
@@ -167,8 +167,8 @@ pub fn read_selection(query: &Query<'_>) -> ApiResult<RowSelection> {
     let without_mock = query.read_switch("exclude_mock", "sales that were not paid with the mock")?;
     let mut within = Vec::new();
     for dimension in DIMENSIONS {
-        let must_be = format!("a list of {}", values(dimension).1);
-        let keys = query.read_list(name(dimension), &must_be, |text| parse(dimension, text))?;
+        let must_be = ErrorText::new("a list of {what}").with("what", values(dimension).1);
+        let keys = query.read_list(name(dimension), must_be, |text| parse(dimension, text))?;
         within.extend((!keys.is_empty()).then_some((dimension, keys)));
     }
     Ok(RowSelection { without_mock, within, ..RowSelection::default() })

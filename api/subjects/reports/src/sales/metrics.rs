@@ -6,7 +6,7 @@ use agora_api_base::{
     request::query::Query,
     response::{money::MoneyView, problem::ApiResult},
 };
-use agora_domain::{Currency, Money};
+use agora_domain::{Currency, ErrorText, Money};
 use agora_facts::FactSums;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Serialize, Serializer, ser::SerializeMap};
@@ -123,7 +123,11 @@ impl MetricSet {
 
     /// Reads the parameter `metrics`.
     pub fn read(query: &Query<'_>, default: Self) -> ApiResult<Self> {
-        let given = query.read_list("metrics", &format!("a list of {}", names().join(", ")), position)?;
+        let given = query.read_list(
+            "metrics",
+            ErrorText::new("a list of {values}").with("values", names().join(", ")),
+            position,
+        )?;
         Ok(if given.is_empty() { default } else { Self::of(given) })
     }
 

@@ -27,7 +27,7 @@ use agora_api_base::{
         typed::Json,
     },
 };
-use agora_domain::people::Permission;
+use agora_domain::{ErrorText, people::Permission};
 use serde_json::Value;
 
 use self::{
@@ -132,8 +132,9 @@ async fn sales(call: Call, preset: SalesPreset) -> ApiResult<Json<SalesReportVie
     }
     let of_tax = MetricSet::named(&["net_sales", "shipping", "taxable", "tax", "total_sales"]);
     let metrics = MetricSet::read(&query, if is_tax { of_tax } else { agent_limits::metrics_of(&call) })?;
-    let must_be = format!("one of {}, with or without - before it", metrics::names().join(", "));
-    let sorting = query.read_given("sort", &must_be, |text| {
+    let must_be =
+        ErrorText::new("one of {values}, with or without - before it").with("values", metrics::names().join(", "));
+    let sorting = query.read_given("sort", must_be, |text| {
         Some((metrics::position(text.strip_prefix('-').unwrap_or(text))?, text.starts_with('-')))
     })?;
     let (name, first, limit) = if is_tax { ("tax", "tax", LIMIT_MAX) } else { ("sales", "net_sales", LIMIT_DEFAULT) };
