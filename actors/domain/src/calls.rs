@@ -7,6 +7,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
+    backoff::Backoff,
     document::{Due, ListKey},
     id::Uid,
     time::Timestamp,
@@ -16,9 +17,8 @@ use crate::{
 pub const DEAD_LETTERS: ListKey = ListKey { list: u8::MAX, value: 0 };
 /// Number of consecutive failures that make a dead letter. They take about eight minutes.
 pub const FAILURES_MAX: u32 = 12;
-/// Longest pause after the first failure, in milliseconds. It doubles with every further one.
-const FIRST_PAUSE_MS: i64 = 1_000;
-const PAUSE_MS_MAX: i64 = 120_000;
+/// Longest pause after a failure, in milliseconds.
+const PAUSE_MS: Backoff<i64> = Backoff { first: 1_000, max: 120_000 };
 /// Time for which a call is repeated because of outages, in milliseconds. If it still fails while
 /// others succeed, the call itself must be the cause.
 const OUTAGE_MS_MAX: i64 = 6 * 60 * 60 * 1_000;
@@ -87,7 +87,7 @@ impl CallAttempts {
 /// Returns between half and all of the exponential pause, so that calls that failed together are not
 /// repeated together.
 fn pause_ms(failures: u32, id: Uid) -> i64 {
-    let half = (FIRST_PAUSE_MS << (failures - 1)).min(PAUSE_MS_MAX) / 2;
+    let half = PAUSE_MS.nth(failures - 1) / 2;
     // Fibonacci hashing spreads consecutive ids evenly.
     let hash = (id.0 as u64).wrapping_add(failures.into()).wrapping_mul(0x9e37_79b9_7f4a_7c15);
     half + ((half * (hash >> 48) as i64) >> 16)

@@ -16,6 +16,7 @@ pub mod agents;
 pub mod annotation;
 pub mod app;
 pub mod automations;
+mod backoff;
 pub mod books;
 pub mod bucket;
 pub mod buyers;
@@ -70,6 +71,7 @@ pub mod typed;
 pub mod webhooks;
 
 pub use account::{Account, AccountCommand, AccountEvent, AccountKind};
+pub use backoff::Backoff;
 pub use claim::{Claim, ClaimCommand, ClaimEvent};
 pub use command::{Command, PlaceOrder};
 pub use document::{

@@ -3,13 +3,14 @@
 use std::time::Duration;
 
 use agora_connectors::{OutletError, OutletFault};
-use agora_domain::time::{MINUTE_MS, Timestamp};
+use agora_domain::{
+    Backoff,
+    time::{MINUTE_MS, Timestamp},
+};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The pause after a failure doubles from the first to the second.
-const PAUSE_MS_MIN: u64 = 250;
-const PAUSE_MS_MAX: u64 = 60_000;
+const PAUSE: Backoff<Duration> = Backoff { first: Duration::from_millis(250), max: Duration::from_secs(60) };
 /// Time without a success after which staff are notified.
 const NOTICE_MS: i64 = 15 * MINUTE_MS;
 
@@ -38,7 +39,7 @@ impl OutletHealth {
         let (count, since_ms) = self.streak.unwrap_or((0, now_ms));
         self.streak = Some((count.saturating_add(1), since_ms));
         self.note_error(error, now_ms);
-        Duration::from_millis((PAUSE_MS_MIN << count.min(16)).min(PAUSE_MS_MAX))
+        PAUSE.nth(count)
     }
 
     /// Shows an error without counting it as a failed attempt.

@@ -17,6 +17,7 @@ use agora_api_base::{
     parts::Part,
     response::problem::{ApiResult, Code, Details, Problem},
 };
+use agora_domain::Backoff;
 use parking_lot::Mutex;
 use serde_json::json;
 use tokio::time::Instant;
@@ -27,6 +28,7 @@ pub const KNOWN_FOR: Duration = Duration::from_secs(30 * 24 * 60 * 60);
 const FREE_ATTEMPTS: u32 = 5;
 /// Maximum time between two attempts. People who share a network with a guesser wait that long, too.
 const PAUSE_MAX: Duration = Duration::from_secs(60);
+const PAUSE: Backoff<Duration> = Backoff { first: Duration::from_secs(1), max: PAUSE_MAX };
 /// Time after which wrong passwords are forgotten.
 const REMEMBERED: Duration = Duration::from_secs(15 * 60);
 /// The limit of an account over unknown networks. One network alone never reaches it.
@@ -101,7 +103,7 @@ impl Wrong {
     /// Returns the time until the next attempt is allowed.
     fn pause(self, counter: AttemptCounter, now: Instant) -> Duration {
         let pause = match counter.steady_limit() {
-            None => self.count.checked_sub(FREE_ATTEMPTS).map(|beyond| Duration::from_secs(1 << beyond.min(10))),
+            None => self.count.checked_sub(FREE_ATTEMPTS).map(|beyond| PAUSE.nth(beyond)),
             Some(limit) => (self.count >= limit.burst).then_some(limit.interval),
         };
         pause.unwrap_or_default().min(PAUSE_MAX).saturating_sub(now.saturating_duration_since(self.last))

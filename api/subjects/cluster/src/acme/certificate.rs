@@ -5,6 +5,7 @@
 
 use agora_api_base::config::CertificateTerms;
 use agora_domain::{
+    Backoff,
     document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind},
     people::{AuditTopic, Permission},
     time::{DAY_MS, HOUR_MS, MINUTE_MS, Timestamp},
@@ -12,9 +13,8 @@ use agora_domain::{
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Pause after the first attempt, in milliseconds. It doubles, so the first hour has five attempts.
-const PAUSE_MS_MIN: i64 = 2 * MINUTE_MS;
-const PAUSE_MS_MAX: i64 = 6 * HOUR_MS;
+/// Pause after an attempt, in milliseconds. The first hour has five attempts.
+const PAUSE_MS: Backoff<i64> = Backoff { first: 2 * MINUTE_MS, max: 6 * HOUR_MS };
 /// Longest pause that an authority can demand, in milliseconds.
 const DEMANDED_PAUSE_MS_MAX: i64 = 2 * DAY_MS;
 /// Number of failed attempts from which a request must wait for [`REQUEST_PAUSE_MS`]. Let's Encrypt
@@ -109,7 +109,7 @@ impl PublicCertificate {
         }
         (self.attempts, self.last_error) = (self.attempts.saturating_add(1), None);
         // A request during the attempt would make its next write fail, and lose a new account.
-        self.pause(now_ms, PAUSE_MS_MIN);
+        self.pause(now_ms, PAUSE_MS.first);
     }
 
     /// Continuing an order makes no new one, so the next leader need not wait.
@@ -140,11 +140,11 @@ impl PublicCertificate {
     }
 
     fn pause(&mut self, now_ms: i64, demanded_ms: i64) {
-        let own_ms = PAUSE_MS_MIN.saturating_mul(2_i64.saturating_pow(self.attempts.saturating_sub(1)));
+        let own_ms = PAUSE_MS.nth(self.attempts.saturating_sub(1));
         let least_ms = if self.attempts < FREE_ATTEMPTS { 0 } else { REQUEST_PAUSE_MS };
         let held_ms = demanded_ms.clamp(least_ms, DEMANDED_PAUSE_MS_MAX);
         self.held_until_ms = now_ms + held_ms;
-        self.retry_at = Some(Timestamp::clamped(now_ms + own_ms.min(PAUSE_MS_MAX).max(held_ms)));
+        self.retry_at = Some(Timestamp::clamped(now_ms + own_ms.max(held_ms)));
     }
 }
 

@@ -6,7 +6,7 @@ use std::{sync::Arc, time::Duration};
 use agora_actors::{BoxFuture, JobResult};
 use agora_api_base::state::ApiState;
 use agora_backup::{ArchiveError, Archiver, BackupCause, BackupSchedule, LiveShop};
-use agora_domain::time::DAY_MS;
+use agora_domain::{Backoff, time::DAY_MS};
 use agora_raft::DIGESTS_MAX;
 use parking_lot::Mutex;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
@@ -63,14 +63,14 @@ pub fn start(api: &ApiState) {
 /// Keeps the metrics of every node current.
 async fn watch(api: ApiState) -> JobResult {
     // The store may fence this node, and the network of a host that boots can be late.
-    let mut pause = FIRST_READ_PAUSE;
+    let mut pauses = 0_u32;
     loop {
         if refresh(&api).await.is_some() {
-            pause = Duration::MAX;
+            pauses = u32::MAX;
         }
 
-        sleep(pause.min(interval(&api))).await;
-        pause = pause.saturating_mul(2);
+        sleep(Backoff { first: FIRST_READ_PAUSE, max: interval(&api) }.nth(pauses)).await;
+        pauses = pauses.saturating_add(1);
     }
 }
 
@@ -184,7 +184,7 @@ impl RetryPause {
             Some(_) if self.0.is_some_and(|(end, _)| Instant::now() < end) => return false,
             Some(work) => blocking(api, task, work).await.map(|()| true),
         };
-        let pause = self.0.map_or(interval(api), |(_, pause)| pause * 2).min(PAUSE_MAX);
+        let pause = Backoff { first: interval(api), max: PAUSE_MAX }.after(self.0.map(|(_, pause)| pause));
         self.0 = result.is_err().then(|| (Instant::now() + pause, pause));
         api.part::<NodeBackups>().note(name, result).unwrap_or(false)
     }
@@ -213,7 +213,8 @@ impl BackupScheduler {
             if let Some((backup, loss)) = loss {
                 tracing::warn!(backup, %loss, "the store has lost objects of a backup; a new one is written");
                 let recent = self.replaced.filter(|(end, _)| end.elapsed() < REPLACEMENT_PAUSE_MAX);
-                let pause = recent.map_or(interval(api) * 10, |(_, pause)| pause * 2).min(REPLACEMENT_PAUSE_MAX);
+                let backoff = Backoff { first: interval(api) * 10, max: REPLACEMENT_PAUSE_MAX };
+                let pause = backoff.after(recent.map(|(_, pause)| pause));
                 self.replaced = Some((Instant::now() + pause, pause));
             }
             return;

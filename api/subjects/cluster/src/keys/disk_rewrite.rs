@@ -14,7 +14,7 @@ use std::{
 use agora_api_base::{config::BackupPlace, pacer::Pacer, state::ApiState};
 use agora_api_pictures::encrypt_photos;
 use agora_backup::InheritedTail;
-use agora_domain::time::Timestamp;
+use agora_domain::{Backoff, time::Timestamp};
 use agora_storage::{
     Error, Result, Rows,
     backup::{BackupDirectory, list_backups},
@@ -28,7 +28,7 @@ use super::{
 use crate::backups::{archived_index, backups_in_force};
 
 const CHECK_PAUSE: Duration = Duration::from_secs(1);
-const RETRY_PAUSE_MAX: Duration = Duration::from_secs(3_600);
+const RETRY_PAUSE: Backoff<Duration> = Backoff { first: CHECK_PAUSE, max: Duration::from_secs(3_600) };
 const WAIT_PAUSE: Duration = Duration::from_millis(100);
 /// Maximum time for which a step waits without progress, as for a backup that reads the old rows.
 const WAIT_MAX: Duration = Duration::from_secs(12 * 3_600);
@@ -59,7 +59,7 @@ fn watch(api: &ApiState, runtime: &Handle) {
         }
 
         let problem = rewrite_if_due(api, runtime, &mut erased).err().map(|error| error.to_string());
-        pause = if problem.is_some() { (2 * pause).min(RETRY_PAUSE_MAX) } else { CHECK_PAUSE };
+        pause = if problem.is_some() { RETRY_PAUSE.after(Some(pause)) } else { CHECK_PAUSE };
         if let Some(error) = &problem {
             tracing::warn!(%error, ?pause, "files not rewritten; keeping the present ones, and trying again");
         }

@@ -4,7 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use agora_actors::JobResult;
 use agora_api_base::{response::problem::ApiResult, state::ApiState};
-use agora_domain::{document::DocumentBody, people::Actor};
+use agora_domain::{Backoff, document::DocumentBody, people::Actor};
 use tokio::time::{sleep, timeout};
 
 use super::{
@@ -15,8 +15,7 @@ use super::{
 };
 use crate::keys::recount_secrets;
 
-const PAUSE_MIN: Duration = Duration::from_millis(100);
-const PAUSE_MAX: Duration = Duration::from_secs(2);
+const PAUSE: Backoff<Duration> = Backoff { first: Duration::from_millis(100), max: Duration::from_secs(2) };
 
 /// Does nothing in a copy, which must take neither the stores nor the domain of the live shop.
 pub fn attach(api: &ApiState, host: Arc<dyn SettingsHost>) {
@@ -36,10 +35,10 @@ pub fn attach(api: &ApiState, host: Arc<dyn SettingsHost>) {
 async fn follow(api: ApiState) -> JobResult {
     let mut changes = api.shop.watch_document(SharedSettings::KIND.only_id());
     let mut reloads = watch(&api);
-    let mut pause = PAUSE_MIN;
+    let mut pause = PAUSE.first;
     loop {
         let has_failed = synchronize(&api).await.is_err();
-        pause = if has_failed { PAUSE_MAX.min(pause * 2) } else { PAUSE_MIN };
+        pause = if has_failed { PAUSE.after(Some(pause)) } else { PAUSE.first };
 
         tokio::select! {
             () = changes.changed() => {}
@@ -54,8 +53,8 @@ pub async fn wait_for_level(api: &ApiState) {
     let mut status = api.shop.cluster().status_watch();
     while require_level(api).is_err() || api.lineage().is_none() {
         // The level can follow the status that reports its entry.
-        if let Ok(Err(_)) = timeout(PAUSE_MAX, status.changed()).await {
-            sleep(PAUSE_MAX).await;
+        if let Ok(Err(_)) = timeout(PAUSE.max, status.changed()).await {
+            sleep(PAUSE.max).await;
         }
     }
 }

@@ -4,6 +4,7 @@
 //! wrong ones are counted for the whole cluster before their sender learns anything.
 
 use agora_domain::{
+    Backoff,
     document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, ListKey, RefusalCode},
     id::{PrefixedId, Uid},
     people::{AuditTopic, Permission, Staff},
@@ -14,9 +15,8 @@ use serde_json::json;
 
 /// Number of consecutive wrong codes after which the next one has to wait.
 const FREE_FAILURES: u32 = 5;
-const FIRST_PAUSE_MS: i64 = 60_000;
 /// The longest pause is 17 hours, so a year of guessing succeeds with a chance of 1 in 600.
-const DOUBLINGS_MAX: u32 = 10;
+const PAUSE_MS: Backoff<i64> = Backoff { first: 60_000, max: 1_024 * 60_000 };
 const BY_STAFF: u8 = 1;
 
 /// Exists exactly while [`Staff::has_second_factor`] is true.
@@ -82,7 +82,7 @@ impl SecondFactor {
             _ => {
                 self.failures = self.failures.saturating_add(1);
                 if let Some(doublings) = self.failures.checked_sub(FREE_FAILURES) {
-                    self.paused_until_ms = now_ms.saturating_add(FIRST_PAUSE_MS << doublings.min(DOUBLINGS_MAX));
+                    self.paused_until_ms = now_ms.saturating_add(PAUSE_MS.nth(doublings));
                 }
                 return (self, "rejected");
             }

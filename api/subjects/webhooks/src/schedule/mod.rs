@@ -12,7 +12,7 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use agora_api_base::kinds::{ParkedDelivery, ParkedStatus, WaitingEvent, WebhookFault};
-use agora_domain::{EventId, Uid, time::Timestamp};
+use agora_domain::{Backoff, EventId, Uid, time::Timestamp};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -54,8 +54,7 @@ const RETRY_PAUSES: [i64; 12] = [
 const DEAD_KEPT: i64 = 30 * 24 * HOUR;
 /// Consecutive failures of events that are not parked, from which the receiver counts as down.
 const OUTAGE_FAILURES: u32 = 5;
-const PAUSE_MIN: i64 = 5 * SECOND;
-const PAUSE_MAX: i64 = 5 * MINUTE;
+const PAUSE: Backoff<i64> = Backoff { first: 5 * SECOND, max: 5 * MINUTE };
 /// Maximum time for which `Retry-After` stops all calls.
 const HOLD_MAX: i64 = HOUR;
 const FAILING_AFTER: i64 = 15 * MINUTE;
@@ -328,7 +327,7 @@ impl DeliverySchedule {
                 if now >= self.hold_until {
                     self.calls_max = (self.calls_max / 2).max(1);
                 }
-                self.hold_until = self.hold_until.max(now + pause.unwrap_or(PAUSE_MIN).clamp(SECOND, HOLD_MAX));
+                self.hold_until = self.hold_until.max(now + pause.unwrap_or(PAUSE.first).clamp(SECOND, HOLD_MAX));
                 self.failing_since.get_or_insert(now);
                 self.ready.push_back(object);
             }
@@ -387,7 +386,7 @@ impl DeliverySchedule {
     fn fail(&mut self, object: Uid, now: i64) {
         if let Some(outage) = &mut self.outage {
             if std::mem::take(&mut outage.is_probing) {
-                outage.pause = (outage.pause * 2).min(PAUSE_MAX);
+                outage.pause = PAUSE.after(Some(outage.pause));
                 outage.probe_at = now + outage.pause;
             }
             self.ready.push_back(object);
@@ -407,12 +406,13 @@ impl DeliverySchedule {
             self.consecutive_failures += 1;
             self.failing_since.get_or_insert(now);
             if self.consecutive_failures >= OUTAGE_FAILURES {
-                self.outage = Some(ReceiverOutage { pause: PAUSE_MIN, probe_at: now + PAUSE_MIN, is_probing: false });
+                self.outage =
+                    Some(ReceiverOutage { pause: PAUSE.first, probe_at: now + PAUSE.first, is_probing: false });
             }
         }
         let retries = queue.parked_as.and(queue.failures.checked_sub(PARKING_FAILURES));
         let pause = match retries.map(|retries| RETRY_PAUSES.get(retries as usize)) {
-            None => (i64::from(queue.failures) * SECOND).min(PAUSE_MAX),
+            None => (i64::from(queue.failures) * SECOND).min(PAUSE.max),
             // Up to a tenth more, so that events which were parked together are not retried together.
             Some(Some(pause)) => pause + pause * (object.0 % 100) as i64 / 1_000,
             Some(None) => {
