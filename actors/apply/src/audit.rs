@@ -20,13 +20,12 @@ use agora_domain::{
     aftersales::Aftersale,
     buyers::{Cart, Customer},
     catalogue::{Category, ImportPart, Product},
-    document::{DocumentBody, TERMS_LEVEL},
-    fulfilment::LabelCopy,
+    document::{DocumentBody, TERMS_LEVEL, kind_numbers},
     ledger::LedgerAccount,
     order::Part,
     people::Actor,
     pricing::{Coupon, CouponStatus},
-    shop::{QueuePlace, VisitCount},
+    shop::QueuePlace,
     sku::StockHolder,
     transaction::Outcome,
 };
@@ -43,8 +42,8 @@ const UNLISTED_KINDS: [u16; 5] = [
     Cart::KIND.number,
     QueuePlace::KIND.number,
     ImportPart::KIND.number,
-    VisitCount::KIND.number,
-    LabelCopy::KIND.number,
+    kind_numbers::VISIT_COUNT,
+    kind_numbers::LABEL_COPY,
 ];
 
 /// Something that a transaction changes.

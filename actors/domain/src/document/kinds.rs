@@ -28,7 +28,7 @@ use crate::{
     content::{Page, PageLink, ShopLook},
     feed_cursor::FeedCursor,
     fields::OwnField,
-    fulfilment::{CarrierAccount, LabelCopy, Shipment, ShippingReport},
+    fulfilment::{CarrierAccount, Shipment, ShippingReport},
     id::Uid,
     invoices::{Invoice, InvoiceCounter, InvoiceSettings, OrderBilling},
     media::MediaFile,
@@ -45,7 +45,7 @@ use crate::{
     reviews::{ProductRating, Review, ReviewSettings},
     shop::{
         AppliedCountry, CheckoutSettings, ConsoleSettings, ConsumerRules, FrontEnd, GeneralSettings, LanguageFile,
-        MaintenancePlan, OpeningSettings, OrderNumbering, QueuePlace, ShopCss, ShopScript, TranslatedNames, VisitCount,
+        MaintenancePlan, OpeningSettings, OrderNumbering, QueuePlace, ShopCss, ShopScript, TranslatedNames,
     },
     stock::{
         AlertSettings, Location, Reservation, SafetyPolicy, SkuPolicy, StockAlert, StockCheck, StockSettings, Transfer,
@@ -96,7 +96,6 @@ const KINDS: &[DocumentRules] = &[
     DocumentRules::of::<Reservation>(),
     DocumentRules::of::<Transfer>(),
     DocumentRules::of::<Shipment>(),
-    DocumentRules::of::<LabelCopy>(),
     DocumentRules::of::<CarrierAccount>(),
     DocumentRules::of::<AlertSettings>(),
     DocumentRules::of::<StockAlert>(),
@@ -153,7 +152,6 @@ const KINDS: &[DocumentRules] = &[
     DocumentRules::of::<OwnField>(),
     DocumentRules::of::<Redaction>(),
     DocumentRules::of::<Erasure>(),
-    DocumentRules::of::<VisitCount>(),
     DocumentRules::of::<Review>(),
     DocumentRules::of::<ProductRating>(),
     DocumentRules::of::<ReviewSettings>(),

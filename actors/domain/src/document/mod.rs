@@ -18,6 +18,7 @@ mod decide;
 mod due;
 mod entity;
 mod id;
+pub mod kind_numbers;
 pub mod kinds;
 mod lists;
 mod merge_patch;

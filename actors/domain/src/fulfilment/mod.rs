@@ -3,7 +3,6 @@
 mod address_lines;
 mod carrier;
 mod carrier_account;
-mod label_copy;
 mod shipment;
 mod shipment_request;
 mod shipping_report;
@@ -12,7 +11,6 @@ mod tracking_event;
 
 pub use carrier::{CarrierCode, KNOWN_CARRIERS, TrackingNo};
 pub use carrier_account::{CarrierAccount, CarrierService, WaybillContract};
-pub use label_copy::LabelCopy;
 pub use shipment::{Shipment, ShipmentAction};
 pub use shipment_request::{NewShipment, ShipmentRequest};
 pub use shipping_report::{

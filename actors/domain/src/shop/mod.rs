@@ -21,7 +21,6 @@ mod script;
 mod settings;
 mod setup;
 mod visitors;
-mod visits;
 mod web;
 
 pub use abandoned::{AbandonedHolds, HeldSupply, network_holds_too_much};
@@ -47,5 +46,4 @@ pub use script::{OWN_SOURCE_CHARS_MAX, ScriptPurpose, ScriptService, ShopCss, Sh
 pub use settings::{GeneralSettings, ORDER_OVERTIME_MAX, ORDER_OVERTIME_MIN, Rounding};
 pub use setup::{PROTECTED, ProtectedSettings, ProtectionValue, ShopSetup, protection_names, show_protections};
 pub use visitors::{DeliveryGap, SHORT_HOLD_MS, ShippedGoods, UNPAID_ORDERS_MAX, VisitorRules, too_many_unpaid};
-pub use visits::VisitCount;
 pub use web::{ConsoleSettings, WebRules};

@@ -1,6 +1,7 @@
 //! Waybills of JD Logistics and Cainiao, through Kuaidi100.
 
-use agora_domain::{document::ListKey, fulfilment::LabelCopy};
+use agora_api_fulfilment::carriers::label_copy::LabelCopy;
+use agora_domain::document::ListKey;
 
 use super::*;
 use crate::tests::rules::check_fields;

@@ -12,8 +12,11 @@ use agora_api_base::{
     state::ApiState,
     subject::{Chapter, Subject},
 };
+use agora_domain::document::DocumentRules;
 
-pub const SUBJECT: Subject = Subject { chapter: CHAPTER, start, write_metrics, ..Subject::of(endpoints) };
+pub const SUBJECT: Subject = Subject { kinds: KINDS, chapter: CHAPTER, start, write_metrics, ..Subject::of(endpoints) };
+
+static KINDS: &[DocumentRules] = &[DocumentRules::of::<carriers::label_copy::LabelCopy>()];
 
 const CHAPTER: Chapter = Chapter {
     title: "Fulfilment",

@@ -44,6 +44,7 @@ pub const SUBJECT: Subject =
     Subject { kinds: KINDS, start, write_metrics, paused: parquet::paused, chapter: CHAPTER, ..Subject::of(endpoints) };
 
 static KINDS: &[DocumentRules] = &[
+    DocumentRules::of::<visits::count::VisitCount>(),
     DocumentRules::of::<visits::settings::VisitSettings>(),
     DocumentRules::of::<parquet::report_export::ReportExport>(),
 ];

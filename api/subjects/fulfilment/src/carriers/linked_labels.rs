@@ -15,12 +15,14 @@ use agora_connectors::{CarrierClient, ProviderError};
 use agora_domain::{
     Command, OrderId,
     document::{DocumentId, DocumentRequest},
-    fulfilment::{LabelCopy, Shipment},
+    fulfilment::Shipment,
     time::Timestamp,
 };
 use agora_papers::picture_labels;
 use base64::{Engine, prelude::BASE64_STANDARD};
 use tokio::time::Instant;
+
+use super::label_copy::LabelCopy;
 
 /// Time for which a copy is kept, in seconds.
 const KEPT_S: u64 = 30 * 86_400;

@@ -2,6 +2,7 @@
 //! the list `/carriers`. Accounts are in [`agora_api_providers`], calls in `jobs`.
 
 mod callbacks;
+pub mod label_copy;
 mod linked_labels;
 mod own_labels;
 mod packing;

@@ -8,8 +8,14 @@ use agora_api_base::{
     state::ApiState,
 };
 use agora_domain::{
-    AUDIT_LEVEL, Change, Command, DocumentEvent, buyers::Cart, catalogue::ImportPart, document::DocumentBody,
-    feed_cursor::FeedCursor, fulfilment::LabelCopy, people::Actor, rewrite::RewrittenEntity, time::DAY_MS,
+    AUDIT_LEVEL, Change, Command, DocumentEvent,
+    buyers::Cart,
+    catalogue::ImportPart,
+    document::{DocumentBody, kind_numbers},
+    feed_cursor::FeedCursor,
+    people::Actor,
+    rewrite::RewrittenEntity,
+    time::DAY_MS,
 };
 use agora_storage::Result;
 
@@ -51,7 +57,7 @@ fn redact(change: &mut Change) -> Result<bool> {
     let DocumentEvent::Written { kind, body, keys, .. } = event.as_mut() else { return Ok(false) };
     let before = body.clone();
     // A list of problems can outlive this time, and the sweep does not return. It is read from its row.
-    if [Cart::KIND.number, ImportPart::KIND.number, LabelCopy::KIND.number].contains(kind) {
+    if [Cart::KIND.number, ImportPart::KIND.number, kind_numbers::LABEL_COPY].contains(kind) {
         redact_content(*kind, body, keys)?;
     }
     Ok(*body != before)

@@ -1,5 +1,6 @@
 //! `POST /visits`, which counts visitors without a cookie, and `/config/visits`, which turns that off.
 
+pub mod count;
 pub mod settings;
 pub mod sketch;
 pub mod tally;

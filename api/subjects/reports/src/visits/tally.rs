@@ -21,13 +21,12 @@ use agora_api_base::{
 use agora_domain::{
     Uid,
     document::DocumentRequest,
-    shop::VisitCount,
     time::{DAY_MS, Timestamp},
 };
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
-use super::sketch::VisitorSketch;
+use super::{count::VisitCount, sketch::VisitorSketch};
 use crate::range::QUARTER_MS;
 
 /// Age at which a quarter that could not be written is dropped, so that figures are final after a day.

@@ -1,13 +1,12 @@
 //! The visits that nodes have counted.
 
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
-
-use crate::{
-    document::{AUDIT_LEVEL, DocumentBody, DocumentKind, ListKey, NoAction},
+use agora_domain::{
+    document::{AUDIT_LEVEL, DocumentBody, DocumentKind, ListKey, NoAction, kind_numbers},
     people::{AuditTopic, Permission},
     time::Timestamp,
 };
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
 
 const BY_TIME: u8 = 1;
 
@@ -32,7 +31,7 @@ impl VisitCount {
 
 impl DocumentBody for VisitCount {
     const KIND: DocumentKind = DocumentKind {
-        number: 90,
+        number: kind_numbers::VISIT_COUNT,
         name: "visit_count",
         id_prefix: "vsc_",
         event_prefix: "shop.visit_count",

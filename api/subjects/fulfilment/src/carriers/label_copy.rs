@@ -2,15 +2,14 @@
 //!
 //! It shows the buyer's address. As a document, it is encrypted and erased like all contact data.
 
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
-
-use crate::{
-    document::{DocumentBody, DocumentKind, Due, NoAction, PersonalData, TERMS_LEVEL},
+use agora_domain::{
+    document::{DocumentBody, DocumentKind, Due, NoAction, PersonalData, TERMS_LEVEL, kind_numbers},
     id::{OrderId, Uid, as_text},
     people::{AuditTopic, Permission},
     time::Timestamp,
 };
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -32,7 +31,7 @@ impl LabelCopy {
 
 impl DocumentBody for LabelCopy {
     const KIND: DocumentKind = DocumentKind {
-        number: 185,
+        number: kind_numbers::LABEL_COPY,
         name: "label_copy",
         id_prefix: "lbl_",
         event_prefix: "fulfilment.label_copy",

@@ -1,0 +1,4 @@
+//! The numbers of kinds that are declared above this crate, and that apply or a flow must recognise.
+
+pub const VISIT_COUNT: u16 = 90;
+pub const LABEL_COPY: u16 = 185;
