@@ -42,6 +42,7 @@ pub use agora_api_base::{
     cors::{is_origin, is_secure_origin},
     https::{EncryptedStream, Expiry, HANDSHAKE, Https, PublicAddress, PublicPort, TlsServer},
     keyring::{KeyUse, Keyring},
+    kinds::Import,
     prometheus,
     recovery::{NodeRecovery, RecoveryFile},
     response::time::time_zone_name,

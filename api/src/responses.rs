@@ -5,7 +5,7 @@
 //! Some handlers send theirs through `json!`, which keeps the sorted fields that `--json` prints.
 
 pub use agora_api_alerts::{AlertOverview, AlertTest, ReceiverView};
-pub use agora_api_base::kinds::{BooksCheck, BooksStatus};
+pub use agora_api_base::kinds::{BooksCheck, BooksStatus, ImportStatus};
 pub use agora_api_base::response::{money::MoneyView, page::PageView};
 pub use agora_api_cluster::{
     ActorActivity, ActorCommand, BusyActors, CheckpointView, ClusterStatus, HexText, KeyringView, ListedWindows,

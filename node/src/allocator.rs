@@ -17,12 +17,8 @@ use std::{
 };
 
 use agora_actors::{JobResult, ReadView};
-use agora_api::{ApiState, is_backing_up};
-use agora_domain::{
-    Change,
-    catalogue::{Import, ImportPart},
-    document::DocumentBody,
-};
+use agora_api::{ApiState, Import, is_backing_up};
+use agora_domain::{Change, catalogue::ImportPart, document::DocumentBody};
 use mimalloc::MiMalloc;
 
 /// Orders make many small allocations that are freed on another thread. This allocator is designed

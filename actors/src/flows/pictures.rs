@@ -7,8 +7,8 @@ use std::collections::HashSet;
 
 use agora_domain::{
     Document, Uid,
-    catalogue::{Import, ImportPart},
-    document::{CodedRefusal, DocumentBody, DocumentKind, RefusalCode},
+    catalogue::ImportPart,
+    document::{CodedRefusal, DocumentBody, DocumentKind, RefusalCode, kind_numbers},
     media::{MediaFile, PictureHash, pictures_in},
     people::Permission,
 };
@@ -30,7 +30,7 @@ pub(super) async fn hold_new_pictures(
     // Other kinds only copy pictures that are in use, and orders must not read more rows.
     let is_of_merchant = [Permission::CatalogRead, Permission::SettingsRead].contains(&kind.read_permission);
     // These show no picture. An import must be able to report that one is missing.
-    let only_mentions = [MediaFile::KIND.number, Import::KIND.number, ImportPart::KIND.number].contains(&kind.number);
+    let only_mentions = [MediaFile::KIND.number, kind_numbers::IMPORT, ImportPart::KIND.number].contains(&kind.number);
     if !is_of_merchant || only_mentions {
         return Ok(());
     }

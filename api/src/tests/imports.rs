@@ -3,9 +3,12 @@
 
 use std::time::Duration;
 
-use agora_api_base::documents::{json_text, own_writes::write_once};
+use agora_api_base::{
+    documents::{json_text, own_writes::write_once},
+    kinds::{Import, ImportStatus},
+};
 use agora_domain::{
-    catalogue::{Import, ImportPart, ImportStatus},
+    catalogue::ImportPart,
     document::{DocumentBody, DocumentOperation, DocumentRequest, ListKey},
 };
 use agora_media::download::DownloadRules;

@@ -2,9 +2,11 @@
 
 use std::time::Duration;
 
-use agora_api_base::documents::{json_text, own_writes::write_once};
+use agora_api_base::{
+    documents::{json_text, own_writes::write_once},
+    kinds::Import,
+};
 use agora_domain::{
-    catalogue::Import,
     document::{DocumentBody, DocumentOperation, DocumentRequest, ListKey},
     people::Session,
 };

@@ -3,10 +3,8 @@
 
 use std::time::{Duration, Instant};
 
-use agora_domain::{
-    catalogue::{Import, ImportPart},
-    document::DocumentBody,
-};
+use agora_api_base::kinds::Import;
+use agora_domain::{catalogue::ImportPart, document::DocumentBody};
 
 use super::{
     imports::{counts, path, preview, start},

@@ -6,9 +6,9 @@ use std::{
     time::{Duration, Instant},
 };
 
-use agora_api::responses::PageView;
+use agora_api::responses::{ImportStatus, PageView};
 use agora_client::{Answer, Client, http_port::HttpPort};
-use agora_domain::catalogue::{ImportCounts, ImportStatus};
+use agora_domain::catalogue::ImportCounts;
 use agora_files::{AmountUnit, Effect, ReadFile, RowIssue, Severity};
 use anyhow::{Context, anyhow, bail};
 use bytes::Bytes;

@@ -12,9 +12,9 @@ use agora_domain::{
     aftersales::AftersaleSettings,
     agents::Agent,
     buyers::{Cart, Customer, CustomerLevels},
-    catalogue::{BulkChange, Category, Import, PriceList, Product},
+    catalogue::{BulkChange, Category, PriceList, Product},
     content::{Page, PageLink},
-    document::DocumentBody,
+    document::{DocumentBody, kind_numbers},
     fact::{FactEvent, FactRow, FactSource},
     payments::Refund,
     people::{Actor, ApiKey, Staff},
@@ -57,7 +57,7 @@ const TERMS: [u16; 12] = [
     ApiKey::KIND.number,
 ];
 /// The kinds whose creator decides who may do something.
-const OWNED: [u16; 4] = [Refund::KIND.number, Staff::KIND.number, Import::KIND.number, BulkChange::KIND.number];
+const OWNED: [u16; 4] = [Refund::KIND.number, Staff::KIND.number, kind_numbers::IMPORT, BulkChange::KIND.number];
 /// The other kinds whose lists tell a decision what existed at the time of a sale.
 const DATED: [u16; 4] = [GeneralSettings::KIND.number, Product::KIND.number, Category::KIND.number, Agent::KIND.number];
 

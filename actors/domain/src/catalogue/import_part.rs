@@ -6,7 +6,6 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::import::IMPORTS_LEVEL;
 use crate::{
     document::{DocumentBody, DocumentKind, Due, ListKey, NoAction, PersonalData},
     id::Uid,
@@ -14,6 +13,8 @@ use crate::{
     time::Timestamp,
 };
 
+/// Feature level from which there are imports.
+pub const IMPORTS_LEVEL: u32 = 4;
 /// The list of the parts with the same owner.
 const BY_OWNER: u8 = 1;
 

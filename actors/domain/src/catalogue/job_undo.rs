@@ -37,15 +37,15 @@ impl JobUndo {
     pub const RUNNING: ListKey = ListKey { list: 8, value: 0 };
 
     /// Keeps a stored state that is further, because two requests can start the same round.
-    pub(super) fn or_further(&self, stored: Option<Self>) -> Self {
+    pub fn or_further(&self, stored: Option<Self>) -> Self {
         stored.filter(|stored| (stored.round, stored.done) > (self.round, self.done)).unwrap_or_else(|| self.clone())
     }
 
-    pub(super) fn list_key(&self) -> Option<ListKey> {
+    pub fn list_key(&self) -> Option<ListKey> {
         (self.status == UndoStatus::Running).then_some(Self::RUNNING)
     }
 
-    pub(super) fn verb(&self) -> &'static str {
+    pub fn verb(&self) -> &'static str {
         if self.status == UndoStatus::Completed { "undone" } else { "progressed" }
     }
 }

@@ -3,8 +3,8 @@
 mod bulk_change;
 mod category;
 mod handling;
-mod import;
 mod import_part;
+mod import_report;
 mod job_undo;
 mod manufacturer;
 mod measure;
@@ -26,10 +26,8 @@ pub use category::{
     ScheduledStatus, SortedProductId,
 };
 pub use handling::{Handling, UNLIMITED_UNITS};
-pub use import::{
-    Import, ImportAction, ImportCounts, ImportReading, ImportReport, ImportResults, ImportStatus, ImportTable,
-};
-pub use import_part::ImportPart;
+pub use import_part::{IMPORTS_LEVEL, ImportPart};
+pub use import_report::{ImportCounts, ImportReading};
 pub use job_undo::{JobUndo, UndoStatus};
 pub use manufacturer::{Manufacturer, ResponsiblePerson};
 pub use measure::ContentMeasure;

@@ -2,3 +2,4 @@
 
 pub const VISIT_COUNT: u16 = 90;
 pub const LABEL_COPY: u16 = 185;
+pub const IMPORT: u16 = 10;

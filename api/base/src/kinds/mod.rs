@@ -7,6 +7,7 @@ mod cart_reminder;
 mod channel;
 mod enquiry;
 mod export;
+mod import;
 mod keyring;
 mod newsletter;
 mod notification;
@@ -35,6 +36,7 @@ pub use self::{
     channel::{ChannelAction, ChannelStatus, NotificationChannel},
     enquiry::{Enquiry, EnquiryAction},
     export::Export,
+    import::{Import, ImportAction, ImportReport, ImportResults, ImportStatus, ImportTable},
     keyring::{KeyStage, KeyringKey, KeyringState, SecretCipher},
     newsletter::NewsletterSettings,
     notification::{Addressee, Notification, NotificationAction, NotificationStatus, OpsProblem},
@@ -81,4 +83,5 @@ pub(crate) static KINDS: &[DocumentRules] = &[
     DocumentRules::of::<PriceCursor>(),
     DocumentRules::of::<KeyringState>(),
     DocumentRules::of::<AlertRouting>(),
+    DocumentRules::of::<Import>(),
 ];

@@ -3,7 +3,7 @@
 use agora_actors::ReadView;
 use agora_api_base::{
     access::{mail_links, order_tokens::order_token, sms_codes::code_in},
-    kinds::{Audience, Notification, NotificationChannel, NotificationStatus, OpsProblem, SalesDrop, Scene},
+    kinds::{Audience, Import, Notification, NotificationChannel, NotificationStatus, OpsProblem, SalesDrop, Scene},
     response::problem::ApiResult,
     state::ApiState,
 };
@@ -12,7 +12,6 @@ use agora_domain::{
     aftersales::{Aftersale, CaseStatus},
     agents::{Agent, AgentBalance, BalanceCause, BalanceEntry, Withdrawal},
     automations::AutomationRun,
-    catalogue::Import,
     document::{DocumentBody, DocumentId},
     fulfilment::{CarrierCode, Shipment, TrackingNo},
     id::PrefixedId,

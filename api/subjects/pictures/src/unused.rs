@@ -10,6 +10,7 @@ use agora_api_base::{
         own_writes::{accepted, write_once},
     },
     endpoint::{Call, Endpoint, NoBody},
+    kinds::Import,
     response::{
         problem::{ApiResult, Code, Problem},
         typed::Json,
@@ -18,7 +19,6 @@ use agora_api_base::{
 };
 use agora_domain::{
     AUDIT_LEVEL, Command, Document,
-    catalogue::Import,
     document::{DocumentBody, DocumentId, DocumentRequest, ListKey},
     media::{MediaFile, PictureHash, pictures_in},
     order::Part,

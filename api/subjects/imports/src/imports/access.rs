@@ -3,10 +3,10 @@
 use agora_api_base::{
     access::auth::Caller,
     endpoint::Call,
+    kinds::Import,
     response::problem::{ApiResult, Code, Problem},
 };
 use agora_domain::{
-    catalogue::Import,
     document::TERMS_LEVEL,
     people::Permission::{self, CatalogRead, CatalogWrite, CustomersWrite, OrdersWrite, ShipmentsWrite},
 };

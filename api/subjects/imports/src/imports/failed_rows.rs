@@ -8,13 +8,14 @@ use agora_api_base::{
     access::auth::Principal,
     documents::path_id,
     endpoint::Call,
+    kinds::Import,
     request::headers::Reading,
     response::{
         problem::{ApiResult, Code, Problem},
         reply::Reply,
     },
 };
-use agora_domain::{catalogue::Import, document::DocumentBody, id::PrefixedId, people::Permission};
+use agora_domain::{document::DocumentBody, id::PrefixedId, people::Permission};
 use agora_files::{FileError, ImportKind, PickedRows, ReadFile, pick_rows};
 
 use super::{

@@ -11,6 +11,7 @@ use agora_api_base::{
         own_writes::{accepted, write_once},
     },
     endpoint::Call,
+    kinds::Import,
     request::{cursor::Cursor, headers::Reading},
     response::{
         page::PageView,
@@ -20,7 +21,6 @@ use agora_api_base::{
 };
 use agora_domain::{
     Command, Uid,
-    catalogue::Import,
     document::{DocumentBody, DocumentId},
     id::PrefixedId,
 };

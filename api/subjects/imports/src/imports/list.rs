@@ -3,10 +3,11 @@
 use agora_api_base::{
     documents::DocumentView,
     endpoint::Call,
+    kinds::Import,
     request::{cursor::Cursor, headers::Reading},
     response::{page::PageView, problem::ApiResult, typed::Json},
 };
-use agora_domain::{catalogue::Import, document::ListKey, id::PrefixedId};
+use agora_domain::{document::ListKey, id::PrefixedId};
 
 use super::start::PATH;
 

@@ -1,8 +1,11 @@
 //! Finds what imports have stored about a person who is being erased.
 
 use agora_actors::ReadView;
-use agora_api_base::response::problem::{ApiResult, Problem};
-use agora_domain::{Uid, catalogue::Import};
+use agora_api_base::{
+    kinds::Import,
+    response::problem::{ApiResult, Problem},
+};
+use agora_domain::Uid;
 use agora_files::any_row;
 
 use super::{

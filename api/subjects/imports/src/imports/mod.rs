@@ -45,8 +45,8 @@ mod start;
 pub mod tables;
 pub mod writer;
 
-use agora_api_base::{access::auth::Access, documents, endpoint::Endpoint, response::problem::Code};
-use agora_domain::{catalogue::Import, people::Permission};
+use agora_api_base::{access::auth::Access, documents, endpoint::Endpoint, kinds::Import, response::problem::Code};
+use agora_domain::people::Permission;
 use http::Method;
 
 const ONE: &str = "/api/v2/imports/{import_id}";

@@ -6,16 +6,13 @@ use agora_actors::{ReadView, WriteRequest};
 use agora_api_base::{
     documents::own_writes::accepted,
     endpoint::disk_guard::disk_full,
+    kinds::Import,
     request::fingerprint::truncated,
     response::problem::{ApiResult, Problem},
     state::ApiState,
 };
 use agora_domain::{
-    Command, KeyRef, Uid,
-    catalogue::{Import, ImportPart},
-    document::DocumentRequest,
-    id::PrefixedId,
-    people::Requester,
+    Command, KeyRef, Uid, catalogue::ImportPart, document::DocumentRequest, id::PrefixedId, people::Requester,
     time::Timestamp,
 };
 use base64::{Engine, engine::general_purpose::STANDARD_NO_PAD};

@@ -11,6 +11,7 @@ use agora_api_base::{
     },
     documents::{self, DocumentView},
     endpoint::{Call, NoBody},
+    kinds::{Import, ImportAction, ImportResults, ImportStatus, ImportTable},
     request::{as_sent::SentRequest, headers},
     response::{
         problem::{ApiResult, Code, FieldError, Problem},
@@ -20,7 +21,7 @@ use agora_api_base::{
 };
 use agora_domain::{
     ErrorText, Uid,
-    catalogue::{Import, ImportAction, ImportCounts, ImportReading, ImportResults, ImportStatus, ImportTable},
+    catalogue::{ImportCounts, ImportReading},
     document::{AUDIT_LEVEL, DocumentBody, DocumentId, DocumentRequest},
     id::PrefixedId,
     media::FILE_NAME_CHARS_MAX,

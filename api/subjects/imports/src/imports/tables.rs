@@ -2,8 +2,11 @@
 //! and the SKUs that exist.
 
 use agora_actors::{ReadView, Shop};
-use agora_api_base::response::problem::{ApiResult, Problem};
-use agora_domain::catalogue::{Import, ImportTable, PriceList, PriceListStatus};
+use agora_api_base::{
+    kinds::{Import, ImportTable},
+    response::problem::{ApiResult, Problem},
+};
+use agora_domain::catalogue::{PriceList, PriceListStatus};
 use agora_files::{ColumnField, ImportAnswers, ProblemCode, QuestionId, ReadFile, Severity, TableMode};
 
 use super::{levels::ShopLocations, packed::PackedFile, shared_codes};

@@ -6,13 +6,14 @@ use agora_actors::{ReadError, ReadView, WriteError, WriteRequest, Written};
 use agora_api_base::{
     documents::own_writes::write_once,
     endpoint::disk_guard::check_room,
+    kinds::Import,
     request::fingerprint::fingerprint,
     response::problem::{ApiResult, Problem},
     state::ApiState,
 };
 use agora_domain::{
     Answer, Command, KeyRef, Rejection, Uid,
-    catalogue::{Import, ImportPart},
+    catalogue::ImportPart,
     document::{DocumentBody, DocumentRequest, RefusalCode, state::UnreadableBody},
     people::{Actor, Requester},
 };

@@ -5,12 +5,13 @@ use std::{collections::BTreeSet, sync::Arc, time::Duration};
 use agora_actors::{JobResult, ReadView, block_in_place};
 use agora_api_base::{
     documents::own_writes::{accepted, write_once},
+    kinds::{Import, ImportAction, ImportReport, ImportResults, ImportStatus},
     response::problem::{ApiResult, Code, Problem},
     state::ApiState,
 };
 use agora_domain::{
     Answer, Uid,
-    catalogue::{Import, ImportAction, ImportCounts, ImportReport, ImportResults, ImportStatus},
+    catalogue::ImportCounts,
     document::DocumentRequest,
     id::PrefixedId,
     people::{Actor, Origin, Requester},

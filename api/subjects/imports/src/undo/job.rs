@@ -1,9 +1,12 @@
 //! What imports and bulk changes have in common for an undo.
 
-use agora_api_base::response::problem::{ApiResult, Code, Details, Problem};
+use agora_api_base::{
+    kinds::{Import, ImportAction},
+    response::problem::{ApiResult, Code, Details, Problem},
+};
 use agora_domain::{
     Document, Uid,
-    catalogue::{BulkAction, BulkChange, BulkStatus, Import, ImportAction, JobUndo, UndoStatus},
+    catalogue::{BulkAction, BulkChange, BulkStatus, JobUndo, UndoStatus},
     document::{DocumentBody, DocumentRequest},
     time::DAY_MS,
 };

@@ -7,6 +7,7 @@ use agora_api_base::{
     access::{auth::Access, identity::read},
     documents::{self, DocumentView, path_id},
     endpoint::{Call, Endpoint, NoBody},
+    kinds::Import,
     pacer::Pacer,
     request::{as_sent::SentRequest, headers::Reading},
     response::{
@@ -17,7 +18,7 @@ use agora_api_base::{
     slots::WorkSlots,
 };
 use agora_domain::{
-    catalogue::{BulkChange, Import, ImportPart, JobUndo, UndoStatus},
+    catalogue::{BulkChange, ImportPart, JobUndo, UndoStatus},
     document::{DocumentBody, TERMS_LEVEL},
     people::{Actor, Permission},
 };

@@ -9,6 +9,7 @@ use std::{cmp::Reverse, collections::BTreeSet, mem, thread, time::Duration};
 use agora_actors::{FeedItem, ReadView};
 use agora_api_base::{
     documents::row_steps::{EVENTS_AT_ONCE, StepResult, run},
+    kinds::Import,
     response::problem::{ApiResult, Code, Problem},
     state::ApiState,
 };
@@ -17,7 +18,7 @@ use agora_domain::{
     Change, Command, Document, OrderId, Uid,
     annotation::{AnnotatedKind, Annotation, AnnotationChange},
     buyers::Customer,
-    catalogue::{Import, ImportPart},
+    catalogue::ImportPart,
     document::{DocumentBody, DocumentOperation, DocumentRequest, ListKey},
     invoices::Invoice,
     media::MediaFile,

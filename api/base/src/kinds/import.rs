@@ -1,20 +1,17 @@
 //! An import of a file of goods, customers, past orders or tracking numbers. One node works on it and reports its
 //! progress; after a change of leader, the next one continues where the last report ends.
 
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
-use serde_json::json;
-
-use super::{job_undo::JobUndo, product::CompareAtKind};
-use crate::{
+use agora_domain::{
+    catalogue::{IMPORTS_LEVEL, ImportCounts, ImportReading, JobUndo},
     document::{
-        AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, ListKey, ListLimit, RefusalCode, TERMS_LEVEL,
+        AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, ListKey, ListLimit, RefusalCode,
+        TERMS_LEVEL, kind_numbers,
     },
     people::{AuditTopic, Permission, Staff},
 };
-
-/// Feature level from which there are imports.
-pub(super) const IMPORTS_LEVEL: u32 = 4;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
@@ -49,40 +46,6 @@ impl ImportStatus {
     }
 }
 
-/// How the file is read: the answers to all questions that it leaves open.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-#[schemars(inline)]
-pub struct ImportReading {
-    /// The encoding of a text file.
-    pub encoding: String,
-    /// The decimal mark.
-    #[schemars(extend("enum" = ["point", "comma"]))]
-    pub decimal: String,
-    pub currency: Option<String>,
-    /// Whether prices are in euros (`major`) or in cents (`minor`).
-    #[schemars(extend("enum" = ["major", "minor"]))]
-    pub unit: String,
-    /// Whether the day (`dmy`) or the month (`mdy`) comes first.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub dates: Option<String>,
-    /// The zone of times without an offset.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub time_zone: Option<String>,
-    /// The meaning of the compare-at prices.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub compare_at: Option<CompareAtKind>,
-    /// The currencies of markets, such as `sweden=SEK`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub markets: Option<String>,
-    /// Whether it adds the own fields and the tax-free class that the shop lacks. Absent if false.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub adds_settings: bool,
-    /// Whether it writes the costs of SKUs. Absent if false.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub adds_costs: bool,
-}
-
 /// How the columns of a plain table are read. The next import of such a table finds it by `header`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -96,41 +59,6 @@ pub struct ImportTable {
     pub map: Option<String>,
     /// What the table does, such as `products` or `changes`.
     pub mode: String,
-}
-
-/// Number of products, or of changes of stock or prices, by what became of them.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct ImportCounts {
-    /// The number with this result.
-    pub created: u64,
-    /// The number with this result.
-    pub changed: u64,
-    /// The number that the shop had already.
-    pub unchanged: u64,
-    /// The number with this result.
-    pub failed: u64,
-}
-
-impl ImportCounts {
-    fn is_empty(&self) -> bool {
-        self.sum() == 0
-    }
-
-    fn plus(self, other: Self) -> Self {
-        Self {
-            created: self.created.saturating_add(other.created),
-            changed: self.changed.saturating_add(other.changed),
-            unchanged: self.unchanged.saturating_add(other.unchanged),
-            failed: self.failed.saturating_add(other.failed),
-        }
-    }
-
-    /// Number of all products or changes together.
-    pub fn sum(self) -> u64 {
-        let Self { created, changed, unchanged, failed } = self;
-        [created, changed, unchanged, failed].into_iter().fold(0, u64::saturating_add)
-    }
 }
 
 /// The counts of an import, by subject.
@@ -178,7 +106,7 @@ pub struct Import {
     pub pictures: bool,
     /// The member of staff; null for a program.
     pub created_by: Option<DocumentId<Staff>>,
-    /// The owner of the [`super::ImportPart`]s that contain the file.
+    /// The owner of the [`agora_domain::catalogue::ImportPart`]s that contain the file.
     pub parts: String,
     pub status: ImportStatus,
     /// The number of products, changes or records that were tried.
@@ -240,7 +168,7 @@ impl Import {
 
 impl DocumentBody for Import {
     const KIND: DocumentKind = DocumentKind {
-        number: 10,
+        number: kind_numbers::IMPORT,
         name: "import",
         id_prefix: "imp_",
         event_prefix: "catalog.import",
