@@ -1,10 +1,15 @@
 //! The address to which buyers send goods back.
 
 use agora_domain::{
-    Order, content::ShopLook, country::Country, document::DocumentBody, invoices::InvoiceSettings,
+    Order, Uid,
+    content::LookText,
+    country::Country,
+    document::{DocumentBody, kind_numbers::SHOP_LOOK},
+    invoices::InvoiceSettings,
     shop::GeneralSettings,
 };
-use agora_storage::Result;
+use agora_storage::{Error, Result};
+use serde_json::Value;
 
 use super::ReadView;
 use crate::rules::ShopRules;
@@ -34,8 +39,7 @@ impl ReadView {
         }
 
         let invoices: InvoiceSettings = self.content(InvoiceSettings::KIND.only_id())?.unwrap_or_default();
-        let look: ShopLook = self.content(ShopLook::KIND.only_id())?.unwrap_or_default();
-        let contact = look.contact.address.map(|text| text.in_language(rules.languages.own).to_owned());
+        let contact = self.contact_address()?.map(|text| text.in_language(rules.languages.own).to_owned());
         let Some(address) = invoices.seller_address.or(contact) else { return Ok(String::new()) };
 
         let general: GeneralSettings = self.content(GeneralSettings::KIND.only_id())?.unwrap_or_default();
@@ -43,5 +47,13 @@ impl ReadView {
             Some(name) if !address.contains(&name) => format!("{name}\n{address}"),
             _ => address,
         })
+    }
+
+    /// Returns the address in the shop's look, whose type the API declares.
+    fn contact_address(&self) -> Result<Option<LookText>> {
+        let Some(look) = self.document_of_kind(SHOP_LOOK, Uid(SHOP_LOOK.into()))? else { return Ok(None) };
+        let corrupt = |error: serde_json::Error| Error::corrupt(error.to_string());
+        let look: Value = serde_json::from_str(&look.body).map_err(corrupt)?;
+        serde_json::from_value(look["contact"]["address"].clone()).map_err(corrupt)
     }
 }

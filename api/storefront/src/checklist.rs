@@ -5,7 +5,7 @@
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
-    kinds::{AlertRouting, NotificationChannel, Scene},
+    kinds::{AlertRouting, NotificationChannel, Scene, ShopLook},
     long_work::WorkTurn,
     recovery::RecoveryFileState,
     request::headers::Reading,
@@ -16,7 +16,7 @@ use agora_api_pricing::country::has_unapplied_file;
 use agora_api_providers::registry::is_connected;
 use agora_domain::{
     catalogue::{Manufacturer, ProductGap, ProductStatus},
-    content::{LegalRole, ShopLook},
+    content::LegalRole,
     document::{DocumentBody, DocumentId, ListKey},
     id::PrefixedId,
     invoices::{InvoiceSettings, issues_eu_vat_ids},

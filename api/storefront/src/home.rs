@@ -1,11 +1,11 @@
 //! The home page: the sections of the look, or else all products.
 
-use agora_api_base::{response::problem::ApiResult, state::ApiState};
-use agora_domain::{
-    content::{HomeSection, SectionKind},
-    id::PrefixedId,
-    markdown::to_html,
+use agora_api_base::{
+    kinds::{HomeSection, SectionKind},
+    response::problem::ApiResult,
+    state::ApiState,
 };
+use agora_domain::{id::PrefixedId, markdown::to_html};
 use maud::Markup;
 use minijinja::{Value, context};
 

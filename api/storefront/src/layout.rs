@@ -4,13 +4,13 @@ use std::sync::{Arc, OnceLock};
 
 use agora_actors::ShopRules;
 use agora_api_base::{
+    kinds::{Typeface, logo_path},
     response::{price::currency_symbol, problem::ApiResult},
     shared::settings::settings_in,
     state::ApiState,
 };
 use agora_domain::{
     Currency,
-    content::{Typeface, logo_path},
     fields::{FieldOwner, FieldValues, ShownField},
     shop::ShopLanguage,
 };

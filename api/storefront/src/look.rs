@@ -3,13 +3,8 @@
 use std::sync::{Arc, Mutex, PoisonError};
 
 use agora_actors::ReadView;
-use agora_api_base::{config::ApiConfig, parts::Part, response::problem::ApiResult, state::ApiState};
-use agora_domain::{
-    content::{LookText, ShopLook},
-    document::DocumentBody,
-    media::MediaFile,
-    shop::ShopLanguage,
-};
+use agora_api_base::{config::ApiConfig, kinds::ShopLook, parts::Part, response::problem::ApiResult, state::ApiState};
+use agora_domain::{content::LookText, document::DocumentBody, media::MediaFile, shop::ShopLanguage};
 
 use crate::theme;
 

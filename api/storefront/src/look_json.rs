@@ -1,6 +1,6 @@
 //! The look, the menus and the contact in the public catalogue. Texts have all their translations.
 
-use agora_domain::content::logo_path;
+use agora_api_base::kinds::logo_path;
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Map, Value};

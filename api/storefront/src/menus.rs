@@ -1,9 +1,12 @@
 //! The links of a look as buyers see them: with their present addresses, and without those whose target
 //! was deleted or is not published.
 
-use agora_api_base::response::problem::ApiResult;
+use agora_api_base::{
+    kinds::{LinkTarget, MenuEntry},
+    response::problem::ApiResult,
+};
 use agora_domain::{
-    content::{LinkTarget, LookText, MenuEntry, Page},
+    content::{LookText, Page},
     id::PrefixedId,
 };
 use minijinja::Value;

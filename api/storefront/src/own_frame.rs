@@ -2,9 +2,13 @@
 
 use std::sync::Arc;
 
-use agora_api_base::{response::problem::ApiResult, shared::buyers::mail_consent::offers_newsletter};
+use agora_api_base::{
+    kinds::{LookContact, ShopLook},
+    response::problem::ApiResult,
+    shared::buyers::mail_consent::offers_newsletter,
+};
 use agora_domain::{
-    content::{LegalRole, LookContact, Page, ShopLook},
+    content::{LegalRole, Page},
     markdown::to_html,
 };
 use maud::{Markup, html};

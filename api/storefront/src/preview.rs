@@ -8,6 +8,7 @@ use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint, SentBody},
     forms::{NewBody, RuleWrite, replace::IGNORED},
+    kinds::{LinkTarget, SectionKind, ShopLook},
     long_work::WorkTurn,
     request::{headers::Reading, parameters::like},
     response::{
@@ -19,7 +20,7 @@ use agora_api_base::{
 use agora_api_content::LOOK_FORM;
 use agora_domain::{
     catalogue::{Category, Product},
-    content::{LinkTarget, Page, SectionKind, ShopLook},
+    content::Page,
     id::PrefixedId,
     people::Permission,
     shop::WebLink,

@@ -2,8 +2,9 @@
 //! fee that the shop does not charge.
 
 use agora_actors::ShopRules;
+use agora_api_base::kinds::ShopLook;
 use agora_domain::{
-    content::{LookText, ShopLook},
+    content::LookText,
     id::PrefixedId,
     pricing::{RuleStatus, TaxClass},
 };

@@ -3,8 +3,10 @@
 //! Its address contains the chosen colours, so every node makes it without rows, also for a look that
 //! was not saved.
 
-use agora_api_base::web::serve_text;
-use agora_domain::content::{Colour, LookColours, Palette};
+use agora_api_base::{
+    kinds::{Colour, LookColours, Palette},
+    web::serve_text,
+};
 use axum::{extract::Request, response::Response};
 use http::{HeaderValue, StatusCode, header::CACHE_CONTROL};
 

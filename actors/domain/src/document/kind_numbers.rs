@@ -3,3 +3,4 @@
 pub const VISIT_COUNT: u16 = 90;
 pub const LABEL_COPY: u16 = 185;
 pub const IMPORT: u16 = 10;
+pub const SHOP_LOOK: u16 = 77;

@@ -9,6 +9,9 @@ mod enquiry;
 mod export;
 mod import;
 mod keyring;
+mod look;
+mod look_check;
+mod look_colours;
 mod newsletter;
 mod notification;
 mod parked_delivery;
@@ -38,6 +41,12 @@ pub use self::{
     export::Export,
     import::{Import, ImportAction, ImportReport, ImportResults, ImportStatus, ImportTable},
     keyring::{KeyStage, KeyringKey, KeyringState, SecretCipher},
+    look::{
+        CornerStyle, HeaderLayout, HomeSection, LookContact, MenuEntry, PictureLayout, SectionKind, ShopLook,
+        TileShape, TopMenuEntry, Typeface, logo_path,
+    },
+    look_check::LinkTarget,
+    look_colours::{Colour, LookColours, Palette},
     newsletter::NewsletterSettings,
     notification::{Addressee, Notification, NotificationAction, NotificationStatus, OpsProblem},
     parked_delivery::{ParkedDelivery, ParkedStatus, WaitingEvent},
@@ -84,4 +93,5 @@ pub(crate) static KINDS: &[DocumentRules] = &[
     DocumentRules::of::<KeyringState>(),
     DocumentRules::of::<AlertRouting>(),
     DocumentRules::of::<Import>(),
+    DocumentRules::of::<ShopLook>(),
 ];

@@ -218,6 +218,10 @@ async fn a_return_goes_to_the_seller_unless_the_shop_has_an_address_for_returns(
     assert_eq!(early.walk("approve").await["return_address"], "");
     assert!(!is_done().await);
 
+    let look = json!({"contact": {"address": {"default": "Lane 3"}}});
+    bench.write(ask(Method::PUT, "/api/v2/config/look").json(&look).header("if-match", "*")).await.expect(200);
+    assert_eq!(early.read().await["return_address"], "Lane 3");
+
     let seller = json!({"seller_name": "Teehaus GmbH", "seller_address": "Ring 1, Bonn"});
     bench.write(ask(Method::PUT, "/api/v2/config/invoices").json(&seller).header("if-match", "*")).await.expect(200);
     assert!(is_done().await);

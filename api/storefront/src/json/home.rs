@@ -1,12 +1,10 @@
 //! `/storefront/home`: the sections of the look, and the products of running flash sales.
 
-use agora_api_base::response::problem::ApiResult;
-use agora_domain::{
-    content::{HomeSection, LookText, SectionKind},
-    id::PrefixedId,
-    markdown::render,
-    pricing::RuleStatus,
+use agora_api_base::{
+    kinds::{HomeSection, SectionKind},
+    response::problem::ApiResult,
 };
+use agora_domain::{content::LookText, id::PrefixedId, markdown::render, pricing::RuleStatus};
 use schemars::JsonSchema;
 use serde::Serialize;
 

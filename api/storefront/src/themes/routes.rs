@@ -11,6 +11,7 @@ use agora_api_base::{
     documents::{self, only_document},
     endpoint::{Call, Endpoint, SentBody},
     hosts::require_console_host,
+    kinds::ShopLook,
     long_work::WorkTurn,
     request::{
         as_sent::SentRequest,
@@ -27,7 +28,7 @@ use agora_api_base::{
 };
 use agora_domain::{
     Command, ErrorText, Uid,
-    content::{Page, ShopLook},
+    content::Page,
     document::{DocumentBody, DocumentId, DocumentRequest, ListKey},
     fields::OwnFields,
     id::PrefixedId,

@@ -6,7 +6,7 @@ use agora_api_base::{
     access::auth::Access,
     documents::{self, DocumentView, find, sorted_page_of},
     endpoint::{Call, Endpoint, NoBody, SentBody, written_document},
-    kinds::{Enquiry, EnquiryAction},
+    kinds::{Enquiry, EnquiryAction, ShopLook},
     request::{
         body::Nothing,
         check::Check,
@@ -23,7 +23,6 @@ use agora_api_base::{
 };
 use agora_domain::{
     Document, Uid,
-    content::ShopLook,
     document::{DocumentBody, DocumentId, DocumentRequest, ListKey},
     id::PrefixedId,
     people::Permission,

@@ -7,6 +7,7 @@
 use agora_actors::ReadView;
 use agora_api_base::{
     documents::{find, json_text},
+    kinds::ShopLook,
     response::{
         problem::{ApiResult, Code, Problem},
         time::ShopZone,
@@ -18,7 +19,6 @@ use agora_api_base::{
 use agora_domain::{
     Document, Order, OrderId, Uid,
     address::Address,
-    content::ShopLook,
     document::{BODY_BYTES_MAX, CodedRefusal, DocumentBody, DocumentRequest, Stored, TERMS_LEVEL},
     invoices::{
         BillingDetails, FapiaoHolder, Invoice, InvoiceCounter, InvoiceParty, InvoiceSettings, InvoiceType,

@@ -2,7 +2,7 @@
 
 use agora_actors::ReadView;
 use agora_api_base::{
-    kinds::{Notification, Scene},
+    kinds::{Notification, Scene, ShopLook},
     response::problem::ApiResult,
     shared::settings::settings_in,
     state::ApiState,
@@ -11,7 +11,6 @@ use agora_domain::{
     Order,
     aftersales::OrderRevocation,
     buyers::ExceptionConsent,
-    content::ShopLook,
     document::DocumentId,
     id::PrefixedId,
     invoices::InvoiceSettings,

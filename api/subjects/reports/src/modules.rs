@@ -2,18 +2,16 @@
 
 use agora_actors::{ReadView, ShopRules};
 use agora_api_base::{
-    kinds::{Enquiry, NewsletterSettings},
+    kinds::{Enquiry, NewsletterSettings, ShopLook},
     response::problem::ApiResult,
     shared::wechat_apps::sign_in_settings,
 };
 use agora_domain::{
     agents::Agent,
     buyers::Subscriber,
-    content::ShopLook,
     document::{DocumentBody, DocumentList, ListKey},
     order::PaymentMethod,
-    payments::GiftCard,
-    payments::{ProviderAccount, Reconciliation, Reversal},
+    payments::{GiftCard, ProviderAccount, Reconciliation, Reversal},
     reviews::Review,
 };
 use schemars::JsonSchema;

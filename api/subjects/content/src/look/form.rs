@@ -2,12 +2,13 @@
 
 use agora_api_base::{
     forms::{Form, RuleReader},
+    kinds::ShopLook,
     request::inputs::GivenEmail,
     response::problem::ApiResult,
 };
 use agora_domain::{
     ErrorText,
-    content::{LookText, ShopLook},
+    content::LookText,
     document::DocumentBody,
     markdown,
     media::{MediaFile, MediaType, PictureHash},

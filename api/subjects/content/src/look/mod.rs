@@ -1,18 +1,17 @@
 //! `/config/look`: the look of the shop. The storefront adds the endpoints that show it.
 
 mod form;
+mod presets;
 
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
     forms::{NewBody, replace},
+    kinds::ShopLook,
     request::headers::Reading,
     response::{problem::ApiResult, typed::Json},
 };
-use agora_domain::{
-    content::{ShopLook, look_presets},
-    people::Permission,
-};
+use agora_domain::people::Permission;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -51,6 +50,6 @@ struct LookPreset {
 
 async fn presets(call: Call) -> ApiResult<Json<LookPresets>> {
     let rows = call.view(Reading::One).await?;
-    let data = look_presets().map(|(code, look)| LookPreset { code, look });
+    let data = presets::look_presets().map(|(code, look)| LookPreset { code, look });
     Ok(Json::new(&LookPresets { data: data.into() }).read(&rows))
 }

@@ -2,6 +2,7 @@
 
 use agora_actors::{ReadView, Shop, ShopRules};
 use agora_api_base::{
+    kinds::ShopLook,
     response::{
         problem::{ApiResult, Problem},
         time::ShopZone,
@@ -11,7 +12,6 @@ use agora_api_base::{
 use agora_domain::{
     Document, Order,
     address::Address,
-    content::ShopLook,
     document::DocumentBody,
     fulfilment::{Shipment, Tracking},
     invoices::InvoiceSettings,

@@ -4,7 +4,7 @@
 //! in attributes, and the style sheet only adapts it to phones and to dark mode. Only the logo is loaded
 //! from a server. `maud` escapes all texts.
 
-use agora_domain::content::{Colour, LookColours, logo_path};
+use agora_api_base::kinds::{Colour, LookColours, logo_path};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 
 use super::{

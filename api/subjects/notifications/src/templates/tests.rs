@@ -3,13 +3,12 @@
 use std::collections::BTreeSet;
 
 use agora_api_base::{
-    kinds::{Audience, NotificationTemplate, Scene, TemplateText, scene_variables},
+    kinds::{Audience, LookColours, NotificationTemplate, Scene, TemplateText, scene_variables},
     response::time::ShopZone,
 };
 use agora_domain::{
     Money,
     aftersales::CaseStatus,
-    content::LookColours,
     media::{MediaFile, MediaType},
     messages::Medium,
     people::Role,

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use agora_actors::ReadView;
 use agora_api_base::{
-    kinds::{NotificationChannel, TemplateText},
+    kinds::{LookColours, NotificationChannel, ShopLook, TemplateText},
     response::{price::price_text, problem::ApiResult, time::ShopZone},
     shared::settings::settings_in,
     state::ApiState,
@@ -12,7 +12,7 @@ use agora_api_base::{
 use agora_domain::{
     Currency, Money,
     aftersales::CaseStatus,
-    content::{LookColours, Page, ShopLook},
+    content::Page,
     document::DocumentBody,
     media::MediaFile,
     messages::{ChannelService, Medium},

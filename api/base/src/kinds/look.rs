@@ -1,21 +1,20 @@
 //! The look of the shop: its brand, home page, menus and footer.
 //!
 //! It has no [`DocumentBody::references`], so a page or a product can be deleted while a menu names it.
+//! `ReadView::return_address` reads `contact.address` by that name.
 
-use std::collections::BTreeMap;
-
+use agora_domain::{
+    catalogue::{Category, Product},
+    content::LookText,
+    document::{AUDIT_LEVEL, DocumentBody, DocumentId, DocumentKind, NoAction, TERMS_LEVEL, kind_numbers},
+    form,
+    media::{MediaFile, MediaType},
+    people::{AuditTopic, Permission},
+};
 use schemars::{JsonSchema, Schema};
 use serde::{Deserialize, Serialize};
 
 use super::look_colours::LookColours;
-use crate::{
-    catalogue::{Category, Product},
-    document::{AUDIT_LEVEL, DocumentBody, DocumentId, DocumentKind, NoAction, TERMS_LEVEL},
-    form,
-    media::{MediaFile, MediaType},
-    people::{AuditTopic, Permission},
-    shop::ShopLanguage,
-};
 
 /// Defines an enum with the names that the API and the style sheet use. The first is the default.
 macro_rules! choices {
@@ -52,21 +51,6 @@ choices!(TileShape { Square = "SQUARE", Portrait = "PORTRAIT", Landscape = "LAND
 choices!(HeaderLayout { Row = "ROW", Centred = "CENTRED" });
 choices!(SectionKind { Picture = "PICTURE", Text = "TEXT", Categories = "CATEGORIES", Products = "PRODUCTS" });
 choices!(PictureLayout { Right = "RIGHT", Left = "LEFT", Cover = "COVER", Below = "BELOW" });
-
-/// A text under the key `default`, and its translations under the tags of their languages.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[schemars(inline, extend("maxProperties" = Self::VERSIONS_MAX), transform = form::example("Fresh from the hills"))]
-pub struct LookText(pub BTreeMap<String, String>);
-
-impl LookText {
-    pub const DEFAULT: &'static str = "default";
-    /// Room for the default, and for all built-in and uploaded languages.
-    pub const VERSIONS_MAX: usize = 50;
-
-    pub fn in_language(&self, language: ShopLanguage) -> &str {
-        self.0.get(language.tag()).or_else(|| self.0.get(Self::DEFAULT)).map_or("", String::as_str)
-    }
-}
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
@@ -296,7 +280,7 @@ pub fn logo_path(file: &MediaFile) -> String {
 
 impl DocumentBody for ShopLook {
     const KIND: DocumentKind = DocumentKind {
-        number: 77,
+        number: kind_numbers::SHOP_LOOK,
         name: "shop_look",
         id_prefix: "lok_",
         event_prefix: "shop.look",

@@ -1,18 +1,17 @@
 //! The rules of a look, and the targets of its links.
 
-use super::{
-    look::{HomeSection, LookText, MenuEntry, SectionKind, ShopLook},
-    page::Page,
-};
-use crate::{
+use agora_domain::{
+    ErrorText,
     catalogue::{Category, Product},
     check::{Check, FieldFault},
+    content::{LookText, Page},
     document::DocumentId,
-    error_text::ErrorText,
     id::PrefixedId,
     pricing::CheckedRule,
     shop::{ShopLanguage, WebLink},
 };
+
+use super::look::{HomeSection, MenuEntry, SectionKind, ShopLook};
 
 /// Maximum number of characters in a label, a heading or a number.
 const LINE_CHARS_MAX: usize = 200;

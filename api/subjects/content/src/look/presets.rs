@@ -1,9 +1,8 @@
 //! Looks to begin with. They have no texts or pictures, so they suit every language, and show the shop's
 //! own name and products.
 
-use super::{
-    look::{CornerStyle, HeaderLayout, HomeSection, PictureLayout, SectionKind, ShopLook, TileShape, Typeface},
-    look_colours::LookColours,
+use agora_api_base::kinds::{
+    CornerStyle, HeaderLayout, HomeSection, LookColours, PictureLayout, SectionKind, ShopLook, TileShape, Typeface,
 };
 
 fn colours(accent: &str, background: &str, header: Option<&str>, light_only: bool) -> LookColours {

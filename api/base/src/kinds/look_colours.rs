@@ -5,10 +5,9 @@
 
 use std::fmt;
 
+use agora_domain::{ErrorText, check::Check, form};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-
-use crate::{check::Check, error_text::ErrorText, form};
 
 /// Minimum contrast of text (WCAG 1.4.3).
 const TEXT_RATIO: u64 = 450;
