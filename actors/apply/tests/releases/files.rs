@@ -8,11 +8,11 @@ use std::{
 /// The release in development. Its recording may change until it is released.
 pub const CURRENT: &str = "0.10";
 
-/// The folders of all releases, sorted by name.
+/// The folders of all releases, the oldest first.
 pub fn releases(folder: &Path) -> Vec<PathBuf> {
     let entries = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
     let mut releases: Vec<PathBuf> = entries.filter(|path| path.is_dir()).collect();
-    releases.sort();
+    releases.sort_by_key(|release| release.extension().unwrap().to_str().unwrap().parse::<u32>().unwrap());
     assert!(releases.iter().any(|release| release.ends_with(CURRENT)), "{CURRENT} is not recorded");
     releases
 }
