@@ -13,6 +13,7 @@ mod price_list;
 mod product;
 mod product_edit;
 mod product_gap;
+mod product_merge;
 mod product_request;
 mod product_text;
 mod slug;

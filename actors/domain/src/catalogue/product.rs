@@ -15,7 +15,6 @@ use super::{
     manufacturer::{Manufacturer, PRODUCTS_BY_MANUFACTURER},
     measure::ContentMeasure,
     picture::ProductPicture,
-    product_text::PRODUCT_TEXTS,
 };
 use crate::{
     document::{
@@ -310,28 +309,6 @@ impl Product {
             Some(next) => self.category_ids.iter().chain(&next.category_ids).copied().collect(),
             None => self.all_categories(),
         }
-    }
-
-    /// Returns the product without its texts and pictures. Any other field may change what a buyer
-    /// gets for a price.
-    pub fn without_presentation(mut self) -> Self {
-        for text in [&mut self.title, &mut self.slug, &mut self.description] {
-            text.clear();
-        }
-        self.description_format = DescriptionFormat::Plain;
-        self.tags.clear();
-        self.attributes.clear();
-        self.media.clear();
-        self.hidden = false;
-        self.manufacturer_id = None;
-        self.safety_warnings = None;
-        for text in PRODUCT_TEXTS {
-            text.stored.set(&mut self, None);
-        }
-        for variant in &mut self.variants {
-            variant.picture = None;
-        }
-        self
     }
 
     /// Returns the description as buyers see it. `origin` is put before its paths.

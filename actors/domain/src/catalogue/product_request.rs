@@ -16,7 +16,6 @@ use super::{
         CompareAtKind, DescriptionFormat, PAUSED_BYTES, PRODUCT_BYTES_MAX, Product, ProductAction, ProductStatus,
         ProductVariant, WithdrawalException,
     },
-    product_text::PRODUCT_TEXTS,
     translation::Translation,
     variant_sale::VariantSale,
 };
@@ -160,7 +159,7 @@ impl RequestedVariant {
         Self { options, barcode, weight_g, picture, ..Self::of(sku) }
     }
 
-    fn stored(&self, sku_id: SkuId, old: Option<&ProductVariant>) -> ProductVariant {
+    pub(super) fn stored(&self, sku_id: SkuId, old: Option<&ProductVariant>) -> ProductVariant {
         let was_backordered = old.and_then(|old| old.can_backorder);
         ProductVariant {
             sku_id,
@@ -280,73 +279,6 @@ impl ProductFields {
             None => Ok(()),
         }
     }
-
-    /// Returns the product with these fields, and what the request does to the SKUs of its
-    /// variants. `before` is `None` for a new product. `next_id` returns the ids of new SKUs.
-    pub fn apply(self, before: Option<&Product>, mut next_id: impl FnMut() -> SkuId) -> (Product, Vec<SkuOfVariant>) {
-        let mut product = before.cloned().unwrap_or_default();
-        for text in PRODUCT_TEXTS {
-            if let Some(value) = text.requested.of(&self) {
-                text.stored.set(&mut product, value.clone());
-            }
-        }
-        set(&mut product.title, self.title);
-        set(&mut product.slug, self.slug);
-        set(&mut product.description, self.description);
-        set(&mut product.description_format, self.description_format);
-        set(&mut product.status, self.status);
-        set(&mut product.category_ids, self.category_ids);
-        set(&mut product.tags, self.tags);
-        set(&mut product.attributes, self.attributes);
-        if let Some(names) = self.options {
-            let values: Vec<_> = product.variants.iter().map(|variant| product.values_under(&names, variant)).collect();
-            product.variants.iter_mut().zip(values).for_each(|(variant, values)| variant.options = values);
-            product.options = names;
-        }
-        set(&mut product.media, self.media);
-        set(&mut product.hidden, self.hidden);
-        set(&mut product.extra_delivery_days, self.extra_delivery_days);
-        set(&mut product.withdrawal_exception, self.withdrawal_exception);
-        set(&mut product.manufacturer_id, self.manufacturer_id);
-        set(&mut product.safety_warnings, self.safety_warnings);
-        product.fields = self.fields.applied_to(product.fields);
-        if let Some(external_id) = self.external_id {
-            product.external_id = Some(external_id).filter(|id| !id.is_empty());
-        }
-        set(&mut product.tax_class, self.tax_class.map(|class| Some(class).filter(|class| !class.is_empty())));
-        let options = product.options.len();
-        let requested = match self.variants {
-            Some(variants) => {
-                let earlier = mem::take(&mut product.variants);
-                let mut requested = Vec::with_capacity(variants.len());
-                for variant in variants {
-                    let sku_id = match &variant.sku {
-                        RequestedSku::Existing { id, .. } => *id,
-                        RequestedSku::New { .. } => next_id(),
-                    };
-                    product.variants.push(variant.stored(sku_id, earlier.iter().find(|old| old.sku_id == sku_id)));
-                    requested.push((variant.sku, variant.sellable));
-                }
-                requested
-            }
-            None => product
-                .variants
-                .iter()
-                .map(|variant| (RequestedSku::Existing { id: variant.sku_id, price: None }, None))
-                .collect(),
-        };
-        for variant in &mut product.variants {
-            variant.options.resize(options, String::new());
-        }
-        let skus = product.variants.iter().zip(requested).map(|(variant, (requested, sellable))| SkuOfVariant {
-            id: variant.sku_id,
-            name: sku_name(&product.title, &variant.options),
-            requested,
-            sellable,
-        });
-        let skus = skus.collect();
-        (product, skus)
-    }
 }
 
 impl Product {
@@ -392,7 +324,7 @@ fn patch_between(before: &Value, after: &Value) -> Value {
     Value::Object(removed.chain(changed).collect())
 }
 
-fn set<T>(field: &mut T, value: Option<T>) {
+pub(super) fn set<T>(field: &mut T, value: Option<T>) {
     if let Some(value) = value {
         *field = value;
     }

@@ -1,15 +1,9 @@
 //! The texts of a product or a category in one language. What it lacks is shown in the original.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{
-    category::Category,
-    product::{DescriptionFormat, Product},
-    product_text::{MainText, PRODUCT_TEXTS},
-};
+use super::{category::Category, product::Product};
 use crate::{
     document::{
         AUDIT_LEVEL, DocumentBody, DocumentId, DocumentKind, DocumentReference, ListKey, NoAction, TERMS_LEVEL,
@@ -111,56 +105,6 @@ impl Translation {
     /// Returns the translated name of an option.
     pub fn option_name(&self, option: &str) -> Option<&String> {
         self.options.iter().find(|one| one.option == option && one.value.is_none()).map(|one| &one.text)
-    }
-
-    fn has(&self, text: MainText) -> bool {
-        match text {
-            MainText::Title => self.name.is_some(),
-            MainText::Description => self.description.is_some(),
-        }
-    }
-
-    /// Replaces the texts of a product. An option keeps its values if two of them would read the same,
-    /// because buyers could not choose between them. Returns whether none had to.
-    pub fn apply(&self, product: &mut Product) -> bool {
-        if let Some(name) = &self.name {
-            product.title.clone_from(name);
-        }
-        if let Some(description) = &self.description {
-            product.description.clone_from(description);
-            product.description_format = DescriptionFormat::Markdown;
-        }
-        for text in PRODUCT_TEXTS {
-            let translated = text.translated.of(self);
-            if translated.is_some() || text.stands_for.is_some_and(|main| self.has(main)) {
-                text.stored.set(product, translated.cloned());
-            }
-        }
-        if let (Some(own), Some(translated)) = (&mut product.safety_warnings, &self.safety_warnings) {
-            let is_current = self.warnings_digest == Some(Self::digest_of(own));
-            *own = if is_current { translated.clone() } else { format!("{translated}\n{own}") };
-        }
-        let mut are_distinct = true;
-        for (at, option) in product.options.iter_mut().enumerate() {
-            let own = self.options.iter().filter(|one| one.option == *option);
-            let texts: BTreeMap<&String, &String> =
-                own.filter_map(|one| Some((one.value.as_ref()?, &one.text))).collect();
-            let values: BTreeSet<&String> = product.variants.iter().filter_map(|one| one.options.get(at)).collect();
-            let shown: BTreeSet<&String> = values.iter().map(|value| *texts.get(value).unwrap_or(value)).collect();
-            if shown.len() == values.len() {
-                for value in product.variants.iter_mut().filter_map(|one| one.options.get_mut(at)) {
-                    if let Some(text) = texts.get(&*value).map(|text| String::clone(text)) {
-                        *value = text;
-                    }
-                }
-            } else {
-                are_distinct = false;
-            }
-            if let Some(name) = self.option_name(option) {
-                option.clone_from(name);
-            }
-        }
-        are_distinct
     }
 }
 
