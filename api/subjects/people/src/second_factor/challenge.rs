@@ -30,8 +30,7 @@ use super::{
     steps::{perform_on, set_factor, use_code, write_member, wrong_code},
 };
 use crate::{
-    session_steps::begin_with,
-    sign_in::SignedInStaffView,
+    session_steps::{DescribedPerson, begin_with},
     staff_secrets::{encrypt, open_step, seal_step, step_expired},
 };
 
@@ -98,7 +97,10 @@ pub fn demand_code(call: &Call, id: Uid, staff: &Staff, pending: Option<StaffAct
     Err(Problem::new(Code::MfaRequired, detail).with(Details::Coded(details)))
 }
 
-pub async fn verify(mut call: Call, sent: ApiResult<SentBody<SecondStep>>) -> ApiResult<Json<SignedInStaffView>> {
+pub async fn verify(
+    mut call: Call,
+    sent: ApiResult<SentBody<SecondStep>>,
+) -> ApiResult<Json<<Staff as DescribedPerson>::View>> {
     call.count_write()?;
     let given = sent?.parse()?;
     let state: FactorChallenge = open_step(&call.api, PURPOSE, &given.challenge)?;
