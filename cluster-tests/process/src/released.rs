@@ -18,7 +18,7 @@ pub struct Release {
 }
 
 /// All recorded releases, the oldest first.
-pub const RELEASES: [Release; 7] = [
+pub const RELEASES: [Release; 8] = [
     Release { commit: "2149cbb", version: "0.1.0", level: 1, advice: "upgrade this node" },
     Release { commit: "8186e74", version: "0.3.0", level: 3, advice: "start the release that wrote it" },
     Release { commit: "1d23cbb", version: "0.4.0", level: 4, advice: "start the release that wrote it" },
@@ -26,6 +26,7 @@ pub const RELEASES: [Release; 7] = [
     Release { commit: "1e5cd37", version: "0.6.0", level: 6, advice: "start the release that wrote it" },
     Release { commit: "2990244", version: "0.7.0", level: 7, advice: "start the release that wrote it" },
     Release { commit: "524dfca", version: "0.8.0", level: 8, advice: "start the release that wrote it" },
+    Release { commit: "3123599", version: "0.9.0", level: 9, advice: "start the release that wrote it" },
 ];
 
 pub const LAST: Release = RELEASES[RELEASES.len() - 1];
