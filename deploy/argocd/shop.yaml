@@ -10,7 +10,7 @@ spec:
   destination: { server: https://kubernetes.default.svc, namespace: shop }
   source:
     repoURL: https://git.example/agora.git
-    targetRevision: v0.9.0
+    targetRevision: v0.10.0
     path: deploy/helm/agora
     helm:
       releaseName: shop

@@ -38,7 +38,7 @@ publish() { # key
 
 (($# >= 3)) || fail "$usage"
 image=$2
-[[ "$image" == */* && "${image##*/}" == ?*:?* ]] || fail "give a registry and a tag, as in registry.example/agora:0.9.0"
+[[ "$image" == */* && "${image##*/}" == ?*:?* ]] || fail "give a registry and a tag, as in registry.example/agora:0.10.0"
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT

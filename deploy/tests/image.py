@@ -12,7 +12,7 @@ from tools import TOOLS, examples
 SCRIPT = ROOT / "deploy/package/image.sh"
 REGISTRY = "localhost:5000"
 REPOSITORY = f"{REGISTRY}/agora"
-TAG = "0.9.0"
+TAG = "0.10.0"
 IMAGE = f"{REPOSITORY}:{TAG}"
 # Its node crashes in the pod shop-0.
 FAULTY = f"{REPOSITORY}:faulty"
