@@ -73,7 +73,7 @@ fn slow_build_note(command: &CliCommand) -> Option<&'static str> {
 
 fn run(command: CliCommand) -> anyhow::Result<()> {
     if let Some(note) = slow_build_note(&command).filter(|_| env!("AGORA_OPT_LEVEL") == "0") {
-        eprintln!("note: this program is not optimised, which {note}");
+        terminal::stderr::say(&format!("note: this program is not optimised, which {note}"));
     }
 
     match command {

@@ -156,7 +156,13 @@ fn a_readable_file_without_secrets_is_no_reason_for_a_warning() {
 fn ends_quietly(words: &[&str]) {
     let output = agora(&[], words).stdout(closed_pipe()).output().unwrap();
     let stderr = String::from_utf8_lossy(&output.stderr);
-    assert_eq!((output.status.code(), stderr.as_ref()), (Some(0), ""), "{words:?}");
+    assert_eq!((output.status.code(), without_build_note(&stderr)), (Some(0), ""), "{words:?}");
+}
+
+/// Returns standard error without the first line of an unoptimised program.
+fn without_build_note(stderr: &str) -> &str {
+    let note = stderr.strip_prefix("note: this program is not optimised");
+    note.and_then(|note| note.split_once('\n')).map_or(stderr, |(_, rest)| rest)
 }
 
 fn text(path: &Path) -> &str {
@@ -202,7 +208,9 @@ fn an_orderly_stop_of_all_nodes_logs_no_error() {
     BufReader::new(dev.0.stdout.take().unwrap()).read_line(&mut ready).unwrap();
     assert!(ready.starts_with('{'), "{ready:?}\n{}", fs::read_to_string(dir.path().join("log")).unwrap());
     assert_eq!(dev.stop(Signal::INT).code(), Some(0));
-    assert_eq!(fs::read_to_string(dir.path().join("log")).unwrap(), "");
+    let log = fs::read_to_string(dir.path().join("log")).unwrap();
+    assert_eq!(without_build_note(&log), "");
+    assert_eq!(log.contains("not optimised"), env!("AGORA_OPT_LEVEL") == "0");
     for id in 1..=3 {
         let log = fs::read_to_string(data.join(format!("n{id}.log"))).unwrap();
         assert!(log.contains("stopped") && !log.contains("ERROR"), "{log}");
