@@ -36,6 +36,27 @@ impl<U: Unchecked> Unchecked for Option<U> {
     }
 }
 
+impl Unchecked for bool {
+    type Valid = Self;
+
+    fn check(self, _: &mut Check, _: fmt::Arguments<'_>) -> Option<Self> {
+        Some(self)
+    }
+}
+
+/// The rules of a body or a document that the types of its fields do not state.
+pub trait CheckedRule {
+    /// Notes every invalid field. Pointers begin at `self`.
+    fn check_rules(&self, check: &mut Check);
+
+    /// Returns all invalid fields. A document may be stored only if there are none.
+    fn faults(&self) -> Vec<FieldFault> {
+        let mut check = Check::default();
+        self.check_rules(&mut check);
+        check.faults
+    }
+}
+
 /// Collects faults. `at` is always a JSON Pointer.
 #[derive(Default)]
 pub struct Check {
@@ -46,6 +67,13 @@ impl Check {
     pub fn wrong(&mut self, at: impl Display, code: &'static str, message: impl Into<ErrorText>) {
         if self.faults.len() < FIELD_ERRORS_MAX {
             self.faults.push(FieldFault { pointer: at.to_string(), code, message: message.into() });
+        }
+    }
+
+    /// Adds the faults of the part at `at`.
+    pub fn report(&mut self, at: impl Display, faults: Vec<FieldFault>) {
+        for fault in faults {
+            self.wrong(format_args!("{at}{}", fault.pointer), fault.code, fault.message);
         }
     }
 

@@ -2,11 +2,12 @@
 //! change in one transaction.
 
 use agora_domain::{
+    check::CheckedRule,
     document::{
         AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, DocumentOperation, DocumentRequest, RefusalCode,
         TERMS_LEVEL,
     },
-    pricing::{CheckedRule, STANDARD_TAX_CLASS, TradeSettings},
+    pricing::{STANDARD_TAX_CLASS, TradeSettings},
     shop::{
         CheckoutSettings, CountryRequest, CountrySettings, GeneralSettings, ManualPayment, OpeningSettings, PROTECTED,
         ShopLanguage, ShopSetup,

@@ -24,7 +24,9 @@ use http::{Method, StatusCode, Uri};
 use schemars::JsonSchema;
 
 pub use self::{
-    arguments::{Argument, JsonBody, NoBody, OptionalBody, OptionalSentBody, SentBody},
+    arguments::{
+        Argument, JsonBody, NoBody, OptionalBody, OptionalSentBody, OptionalValid, SentBody, Valid, ValidBody,
+    },
     call::{Call, odd_answer, written_document},
     signature::{DeclaredReply, HandlerFn},
     steps::{router, unknown_path},

@@ -3,12 +3,11 @@
 use std::collections::BTreeMap;
 
 use agora_domain::{
-    check::{Check, FieldFault},
+    check::{Check, CheckedRule},
     document::{AUDIT_LEVEL, DocumentBody, DocumentKind, ListKey, NoAction},
     form,
     id::Uid,
     people::{AuditTopic, Permission},
-    pricing::CheckedRule,
     shop::ShopLanguage,
 };
 use schemars::JsonSchema;
@@ -34,10 +33,8 @@ impl ShopWords {
 
 /// Only the storefront knows its texts and their placeholders, so it checks those.
 impl CheckedRule for ShopWords {
-    fn faults(&self) -> Vec<FieldFault> {
-        let mut check = Check::default();
+    fn check_rules(&self, check: &mut Check) {
         check.list("/texts", &Vec::from_iter(self.texts.keys()), Self::TEXTS_MAX);
-        check.faults
     }
 }
 

@@ -8,13 +8,13 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    check::{Check, FieldFault},
+    check::{Check, CheckedRule},
     document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction},
     error_text::ErrorText,
     form,
     lengths::NAME_CHARS_MAX,
     people::{AuditTopic, Permission},
-    pricing::{CheckedRule, TierUse, WHOLE_BPS},
+    pricing::{TierUse, WHOLE_BPS},
 };
 
 /// Maximum number of agents above a buyer who earn with an order.
@@ -115,8 +115,7 @@ impl CommissionSettings {
 }
 
 impl CheckedRule for CommissionSettings {
-    fn faults(&self) -> Vec<FieldFault> {
-        let mut check = Check::default();
+    fn check_rules(&self, check: &mut Check) {
         if self.levels.is_empty() {
             check.wrong(
                 "/levels",
@@ -139,7 +138,6 @@ impl CheckedRule for CommissionSettings {
         }
         check.range("/cap_bps", Some(self.cap_bps), 0, WHOLE_BPS);
         check.range("/freeze_days", Some(self.freeze_days), 0, FREEZE_DAYS_MAX);
-        check.faults
     }
 }
 

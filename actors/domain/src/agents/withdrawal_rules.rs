@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::{
-    check::{Check, FieldFault},
+    check::{Check, CheckedRule},
     document::{CodedRefusal, RefusalCode},
     form,
     id::AccountId,
@@ -15,7 +15,6 @@ use crate::{
     ledger::LedgerAccount,
     money::{Currency, Money},
     payment_method::PaymentMethod,
-    pricing::CheckedRule,
 };
 
 /// Highest fee in basis points. It leaves the payee at least one minor unit.
@@ -174,8 +173,7 @@ impl WithdrawalRules {
 
 /// The pointers are those in `/config/agents`, such as `/withdrawals/fee_bps`.
 impl CheckedRule for WithdrawalRules {
-    fn faults(&self) -> Vec<FieldFault> {
-        let mut check = Check::default();
+    fn check_rules(&self, check: &mut Check) {
         let mut seen = BTreeSet::new();
         for (at, channel) in check.list("/withdrawals/channels", &self.channels, WithdrawalChannel::ALL.len()) {
             check.unique(format_args!("/withdrawals/channels/{at}"), *channel, &mut seen);
@@ -187,7 +185,6 @@ impl CheckedRule for WithdrawalRules {
         check.amount("/withdrawals/daily_limit_minor", self.daily_limit_minor, min_minor);
         check.range("/withdrawals/fee_bps", Some(self.fee_bps), 0, WITHDRAWAL_FEE_BPS_MAX);
         check.amount("/withdrawals/approval_above_minor", self.approval_above_minor, 0);
-        check.faults
     }
 }
 

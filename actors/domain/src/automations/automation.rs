@@ -5,13 +5,13 @@ use serde::{Deserialize, Serialize};
 
 use super::step::{AutomationAction, AutomationStep};
 use crate::{
-    check::{Check, FieldFault},
+    check::{Check, CheckedRule},
     document::{DocumentBody, DocumentKind, ListLimit, NoAction, TERMS_LEVEL},
     form,
     lengths::NAME_CHARS_MAX,
     order::{Order, OrderStatus},
     people::{AuditTopic, Permission},
-    pricing::{CONDITION_CHARS_MAX, CheckedRule, RuleStatus},
+    pricing::{CONDITION_CHARS_MAX, RuleStatus},
     time::DAY_MS,
 };
 
@@ -140,8 +140,7 @@ fn can_ship(order: &Order) -> bool {
 
 /// The conditions are checked by the API, which knows the shop's own fields.
 impl CheckedRule for Automation {
-    fn faults(&self) -> Vec<FieldFault> {
-        let mut check = Check::default();
+    fn check_rules(&self, check: &mut Check) {
         check.label(format_args!("/name"), &self.name, NAME_CHARS_MAX);
         check.require(!self.steps.is_empty(), "/steps", "must not be empty");
         match self.cart_reminder() {
@@ -154,7 +153,7 @@ impl CheckedRule for Automation {
         }
 
         for (at, step) in check.list("/steps", &self.steps, STEPS_MAX) {
-            step.check(&format!("/steps/{at}"), &mut check);
+            step.check(&format!("/steps/{at}"), check);
 
             // An unpaid order cannot be held, and an earlier step could fail.
             let follows_wait = self.steps[..at].iter().any(|earlier| earlier.action.is_wait());
@@ -165,7 +164,6 @@ impl CheckedRule for Automation {
                 "a hold must be the first step of the trigger order.ready, or follow a wait",
             );
         }
-        check.faults
     }
 }
 

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::past_order_lists::{self, PastOrderTerm};
 use crate::{
     address::Address,
-    check::{Check, FieldFault},
+    check::{Check, CheckedRule},
     document::{AUDIT_LEVEL, DocumentBody, DocumentKind, ListKey, NoAction, PersonalData, TERMS_LEVEL},
     form,
     id::AccountId,
@@ -17,7 +17,6 @@ use crate::{
     lengths::{CODE_CHARS_MAX, TEXT_CHARS_MAX},
     money::Currency,
     people::{AuditTopic, Permission},
-    pricing::CheckedRule,
     time::Timestamp,
     typed::plain_code,
 };
@@ -272,8 +271,7 @@ impl PastOrder {
 }
 
 impl CheckedRule for PastOrder {
-    fn faults(&self) -> Vec<FieldFault> {
-        let mut check = Check::default();
+    fn check_rules(&self, check: &mut Check) {
         check.line("/source", &self.source, CODE_CHARS_MAX);
         check.line("/number", &past_order_lists::plain_number(&self.number), CODE_CHARS_MAX);
         for (at, line) in check.list("/lines", &self.lines, PAST_LINES_MAX) {
@@ -291,7 +289,6 @@ impl CheckedRule for PastOrder {
         ] {
             check.amount(at, minor, 0);
         }
-        check.faults
     }
 }
 

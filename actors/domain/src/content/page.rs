@@ -9,14 +9,13 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     catalogue::{DescriptionFormat, slug_of},
-    check::{Check, FieldFault},
+    check::{Check, CheckedRule},
     document::{AUDIT_LEVEL, DocumentBody, DocumentKind, ListKey, NoAction, TERMS_LEVEL},
     error_text::ErrorText,
     form,
     lengths::NAME_CHARS_MAX,
     markdown::{RenderedText, render},
     people::{AuditTopic, Permission},
-    pricing::CheckedRule,
     shop::{ShopLanguage, WebLink},
 };
 
@@ -186,8 +185,7 @@ fn first_prompt(body: &str) -> Option<&str> {
 }
 
 impl CheckedRule for Page {
-    fn faults(&self) -> Vec<FieldFault> {
-        let mut check = Check::default();
+    fn check_rules(&self, check: &mut Check) {
         check.line("/title", &self.title, NAME_CHARS_MAX);
         check.require(!self.slug.is_empty(), "/slug", "must contain a letter or a digit");
         let mut lines = vec![("/description".to_owned(), &self.description, DESCRIPTION_CHARS_MAX)];
@@ -215,7 +213,6 @@ impl CheckedRule for Page {
         }
         let is_blank = self.is_published() && self.role.is_some() && self.body.trim().is_empty();
         check.require(!is_blank, "/body", "must not be empty in a published legal page");
-        check.faults
     }
 }
 

@@ -6,12 +6,11 @@ use serde::{Deserialize, Serialize};
 use super::{conversion::ConversionRate, tax_ids::vat_id};
 use crate::{
     address::Address,
-    check::{Check, FieldFault},
+    check::{Check, CheckedRule},
     document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction, TERMS_LEVEL},
     error_text::ErrorText,
     form,
     lengths::NAME_CHARS_MAX,
-    pricing::CheckedRule,
 };
 
 pub const FIRST_INVOICE_NUMBER_MAX: u64 = 999_999_999;
@@ -162,8 +161,7 @@ pub(super) fn is_prefix(text: &str) -> bool {
 }
 
 impl CheckedRule for InvoiceSettings {
-    fn faults(&self) -> Vec<FieldFault> {
-        let mut check = Check::default();
+    fn check_rules(&self, check: &mut Check) {
         for (at, text) in [("/seller_name", &self.seller_name), ("/tax_no", &self.tax_no)] {
             if let Some(text) = text {
                 check.line(at, text, NAME_CHARS_MAX);
@@ -215,7 +213,6 @@ impl CheckedRule for InvoiceSettings {
         }
         let differs = self.invoice_prefix != self.credit_note_prefix;
         check.require(differs, "/credit_note_prefix", "must differ from the prefix of invoices");
-        check.faults
     }
 }
 

@@ -41,7 +41,6 @@ pub use self::{
         checkout_rule::{CONDITION_CHARS_MAX, CONDITIONS_MAX, CheckoutRule, RuleAudience},
         coupon::{Coupon, CouponAction, CouponStatus},
         coupon_batch::{CouponBatch, PRINTED_COUPONS_MAX},
-        faults::CheckedRule,
         flash_sale::FlashSale,
         place::{SAME_PLACES, canonical_place, country_of_region, is_country, is_known_country, place_codes},
         postcode::{is_postcode_pattern, normal_postcode, postcode_matches, region_by_postcode},

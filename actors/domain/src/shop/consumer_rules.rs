@@ -7,11 +7,10 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    check::{Check, FieldFault},
+    check::{Check, CheckedRule},
     content::LegalRole,
     document::{DocumentBody, DocumentKind, NoAction, TERMS_LEVEL},
     form,
-    pricing::CheckedRule,
     time::Timestamp,
 };
 
@@ -77,8 +76,7 @@ pub struct ConsumerRules {
 }
 
 impl CheckedRule for ConsumerRules {
-    fn faults(&self) -> Vec<FieldFault> {
-        let mut check = Check::default();
+    fn check_rules(&self, check: &mut Check) {
         check.range("/withdrawal/days", self.withdrawal.map(|right| right.days), 1, WITHDRAWAL_DAYS_MAX);
         check.range("/withdrawal/return_days", self.withdrawal.map(|right| right.return_days), 1, WITHDRAWAL_DAYS_MAX);
         check.range("/prior_price_days", self.prior_price_days, 1, PRIOR_PRICE_DAYS_MAX);
@@ -99,7 +97,6 @@ impl CheckedRule for ConsumerRules {
                 check.unique(format_args!("/{field}/{row}"), role.as_str(), &mut seen);
             }
         }
-        check.faults
     }
 }
 

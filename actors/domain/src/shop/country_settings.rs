@@ -14,9 +14,10 @@ use super::{
     settings::Rounding,
 };
 use crate::{
+    check::CheckedRule,
     json_reader::from_json,
     pricing::{
-        CheckedRule, STANDARD_TAX_CLASS, TaxClass, TaxPolicy, TaxRate, TaxRegistration, TaxSettings, TradeSettings,
+        STANDARD_TAX_CLASS, TaxClass, TaxPolicy, TaxRate, TaxRegistration, TaxSettings, TradeSettings,
         country_of_region, place_codes,
     },
     time::Timestamp,

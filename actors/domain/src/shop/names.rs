@@ -10,12 +10,12 @@ use serde::{Deserialize, Serialize};
 
 use super::language::ShopLanguage;
 use crate::{
-    check::{Check, FieldFault},
+    check::{Check, CheckedRule},
     document::{DocumentBody, DocumentKind, NoAction, TERMS_LEVEL},
     id::Uid,
     lengths::NAME_CHARS_MAX,
     people::{AuditTopic, Permission},
-    pricing::{Bill, CheckedRule},
+    pricing::Bill,
 };
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -57,10 +57,8 @@ impl TranslatedNames {
 }
 
 impl CheckedRule for TranslatedNames {
-    fn faults(&self) -> Vec<FieldFault> {
-        let mut check = Check::default();
+    fn check_rules(&self, check: &mut Check) {
         check.list("/names", &Vec::from_iter(self.names.keys()), Self::NAMES_MAX);
-        check.faults
     }
 }
 

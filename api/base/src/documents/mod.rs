@@ -11,7 +11,7 @@ pub mod only_document;
 pub mod own_writes;
 pub mod row_steps;
 
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, fmt::Display};
 
 use agora_actors::{BoxFuture, Consistency, ReadView, Written};
 use agora_domain::{
@@ -24,7 +24,7 @@ use agora_domain::{
 };
 use http::Method;
 use schemars::{JsonSchema, Schema};
-use serde::{Serialize, Serializer, de::DeserializeOwned, ser::Error};
+use serde::{Serialize, Serializer, ser::Error};
 use serde_json::{
     Map, Value, json,
     value::{RawValue, to_raw_value},
@@ -32,12 +32,12 @@ use serde_json::{
 
 use crate::{
     access::auth::Access,
-    endpoint::{Call, Endpoint, JsonBody, odd_answer, written_document},
+    endpoint::{Call, Endpoint, Valid, ValidBody, odd_answer, written_document},
     request::{
         check::Check,
         cursor::Cursor,
         headers::{self, Expected, Reading},
-        inputs::{Omittable, Unchecked},
+        inputs::Unchecked,
         query::Query,
     },
     response::{
@@ -149,8 +149,18 @@ impl FieldChanges {
     }
 
     /// Checks a field, and changes it unless it is omitted. Null resets it.
-    pub fn read(&mut self, check: &mut Check, name: &str, given: Omittable<impl Unchecked<Valid: Serialize>>) {
-        self.set(name, given.0.map(|given| check.read(format_args!("/{name}"), given)));
+    pub fn read<V: Serialize>(
+        &mut self,
+        check: &mut Check,
+        at: impl Display,
+        name: &str,
+        given: impl Unchecked<Valid = Option<V>>,
+    ) {
+        match check.read(format_args!("{at}/{name}"), given) {
+            Some(value) => self.set(name, value),
+            // An invalid field was sent, so the patch is not empty.
+            None => self.reset(name),
+        }
     }
 
     /// Resets a field to its default.
@@ -158,13 +168,13 @@ impl FieldChanges {
         self.0.insert(name.to_owned(), Value::Null);
     }
 
-    /// # Errors
-    /// 400 with all errors of the body, and if it changes nothing.
-    pub fn done(self, mut check: Check) -> ApiResult<Self> {
+    /// Notes an error if nothing changes.
+    pub fn not_empty(self, check: &mut Check, at: impl Display) -> Option<Self> {
         if self.0.is_empty() {
-            check.wrong(format_args!(""), "REQUIRED", "must have at least one field");
+            check.wrong(at, "REQUIRED", "must have at least one field");
+            return None;
         }
-        Ok(check.done(Some(self))?)
+        Some(self)
     }
 
     pub fn into_json(self) -> String {
@@ -186,13 +196,13 @@ pub fn json_text(value: &impl Serialize) -> String {
 }
 
 /// `POST …`: creates a document.
-pub fn create<T: DocumentBody, B: DeserializeOwned + JsonSchema + Send + 'static>(
+pub fn create<T: DocumentBody, B: ValidBody>(
     path: &'static str,
     operation: &'static str,
-    read: fn(B) -> ApiResult<T>,
+    content: fn(B::Valid) -> T,
 ) -> Endpoint {
-    Endpoint::write(Method::POST, path, operation, move |call: Call, JsonBody(given): JsonBody<B>| async move {
-        let request = DocumentRequest::create(&read(given)?);
+    Endpoint::write(Method::POST, path, operation, move |call: Call, Valid(given): Valid<B>| async move {
+        let request = DocumentRequest::create(&content(given));
         created::<T>(&call.write(request).await?, path)
     })
 }
@@ -329,26 +339,25 @@ fn read_of_kind(
 }
 
 /// `PATCH …/{…_id}`: changes some fields. Requires `If-Match`.
-pub fn patch<T: DocumentBody, B: DeserializeOwned + JsonSchema + Send + 'static>(
+pub fn patch<T: DocumentBody, B: ValidBody<Valid = FieldChanges>>(
     path: &'static str,
     operation: &'static str,
-    read: fn(B) -> ApiResult<FieldChanges>,
 ) -> Endpoint {
-    let handler = move |call: Call, id: DocumentId<T>, expected: Expected, JsonBody(given): JsonBody<B>| async move {
-        let request = DocumentRequest::patch::<T>(id.uid(), &read(given)?);
+    let handler = |call: Call, id: DocumentId<T>, expected: Expected, Valid(changes): Valid<B>| async move {
+        let request = DocumentRequest::patch::<T>(id.uid(), &changes);
         shown::<T, 200>(&write_expected(&call, None, request, Some(&expected)).await?)
     };
     Endpoint::write(Method::PATCH, path, operation, handler)
 }
 
 /// `POST …/{…_id}/…`: performs an action.
-pub fn perform<T: DocumentBody, B: DeserializeOwned + JsonSchema + Send + 'static>(
+pub fn perform<T: DocumentBody, B: ValidBody>(
     path: &'static str,
     operation: &'static str,
-    read: fn(B) -> ApiResult<T::Action>,
+    action: fn(B::Valid) -> T::Action,
 ) -> Endpoint {
-    let handler = move |call: Call, id: DocumentId<T>, JsonBody(given): JsonBody<B>| async move {
-        let request = DocumentRequest::perform::<T>(id.uid(), &read(given)?);
+    let handler = move |call: Call, id: DocumentId<T>, Valid(given): Valid<B>| async move {
+        let request = DocumentRequest::perform::<T>(id.uid(), &action(given));
         shown::<T, 200>(&call.write(request).await?)
     };
     Endpoint::write(Method::POST, path, operation, handler)

@@ -13,8 +13,11 @@ use serde_json::json;
 use crate::{
     access::auth::Access,
     documents::{FieldChanges, write_expected},
-    endpoint::{Call, Endpoint, JsonBody, written_document},
-    request::headers::{self, Expected, Reading},
+    endpoint::{Call, Endpoint, JsonBody, ValidBody, written_document},
+    request::{
+        checked_body::valid,
+        headers::{self, Expected, Reading},
+    },
     response::{
         problem::{ApiResult, Success},
         reply::Reply,
@@ -81,12 +84,11 @@ pub fn read_completed<T: DocumentBody + Default>(
 }
 
 /// `PATCH …`: changes some fields. Requires `If-Match`.
-pub fn patch<T: DocumentBody + Default, B: DeserializeOwned + JsonSchema + Send + 'static>(
+pub fn patch<T: DocumentBody + Default, B: ValidBody<Valid = FieldChanges>>(
     path: &'static str,
     operation: &'static str,
-    read: fn(B) -> ApiResult<FieldChanges>,
 ) -> Endpoint {
-    patch_completed::<T, B>(path, operation, move |_: &Call, given: B| read(given), |_, body| body)
+    patch_completed::<T, B>(path, operation, |_: &Call, given: B| valid(given), |_, body| body)
 }
 
 /// `PATCH …`: changes some fields, and returns the document with the defaults of this node.

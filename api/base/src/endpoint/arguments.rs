@@ -18,6 +18,7 @@ use crate::{
     components::BodyType,
     request::{
         body::{Nothing, parse, parse_or_empty},
+        checked_body::{Unchecked, valid},
         headers::{self, Expected},
     },
     response::problem::ApiResult,
@@ -31,7 +32,18 @@ pub trait Argument: Sized {
     fn take(call: &Call, sent: &ApiResult<Bytes>) -> ApiResult<Self>;
 }
 
-/// A JSON body.
+/// A JSON body that is parsed and checked.
+pub struct Valid<B: Unchecked, const IS_OPTIONAL: bool = false>(pub B::Valid);
+
+/// A [`Valid`] body that may be omitted, because no field of it is mandatory.
+pub type OptionalValid<B> = Valid<B, true>;
+
+/// The type of a [`Valid`] body.
+pub trait ValidBody: Unchecked<Valid: Send> + DeserializeOwned + JsonSchema + Send + 'static {}
+
+impl<B: Unchecked<Valid: Send> + DeserializeOwned + JsonSchema + Send + 'static> ValidBody for B {}
+
+/// A JSON body that is only parsed: its types are its only rules, or its check needs the shop's state.
 pub struct JsonBody<B>(pub B);
 
 /// A JSON body that may be omitted, because no field of it is mandatory.
@@ -57,6 +69,13 @@ impl<B, const IS_OPTIONAL: bool> SentBody<B, IS_OPTIONAL> {
     {
         if IS_OPTIONAL { parse_or_empty(&self.0) } else { parse(&self.0) }
     }
+
+    pub fn valid(&self) -> ApiResult<B::Valid>
+    where
+        B: ValidBody,
+    {
+        valid(self.parse()?)
+    }
 }
 
 impl<B: JsonSchema, const IS_OPTIONAL: bool> Argument for SentBody<B, IS_OPTIONAL> {
@@ -67,6 +86,16 @@ impl<B: JsonSchema, const IS_OPTIONAL: bool> Argument for SentBody<B, IS_OPTIONA
 
     fn take(_: &Call, sent: &ApiResult<Bytes>) -> ApiResult<Self> {
         Ok(Self(sent.clone()?, PhantomData))
+    }
+}
+
+impl<B: ValidBody, const IS_OPTIONAL: bool> Argument for Valid<B, IS_OPTIONAL> {
+    fn declare(endpoint: &mut Endpoint) {
+        SentBody::<B, IS_OPTIONAL>::declare(endpoint);
+    }
+
+    fn take(call: &Call, sent: &ApiResult<Bytes>) -> ApiResult<Self> {
+        Ok(Self(SentBody::<B, IS_OPTIONAL>::take(call, sent)?.valid()?))
     }
 }
 

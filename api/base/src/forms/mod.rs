@@ -13,7 +13,7 @@ mod write;
 
 use std::sync::OnceLock;
 
-use agora_domain::{json_error::JsonError, json_reader::from_json, pricing::CheckedRule};
+use agora_domain::{check::CheckedRule, json_error::JsonError, json_reader::from_json};
 use schemars::JsonSchema;
 use serde::de::DeserializeOwned;
 use serde_json::Value;

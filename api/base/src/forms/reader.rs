@@ -58,9 +58,7 @@ impl RuleReader<'_> {
     }
 
     pub fn report(&mut self, faults: Vec<FieldFault>) {
-        for fault in faults {
-            self.wrong(fault.pointer, fault.code, fault.message);
-        }
+        self.check.report(self.root, faults);
     }
 
     pub fn wrong(&mut self, at: impl Display, code: &'static str, message: impl Into<ErrorText>) {

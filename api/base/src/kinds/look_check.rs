@@ -3,11 +3,10 @@
 use agora_domain::{
     ErrorText,
     catalogue::{Category, Product},
-    check::{Check, FieldFault},
+    check::{Check, CheckedRule},
     content::{LookText, Page},
     document::DocumentId,
     id::PrefixedId,
-    pricing::CheckedRule,
     shop::{ShopLanguage, WebLink},
 };
 
@@ -119,10 +118,9 @@ fn check_section(check: &mut Check, at: &str, section: &HomeSection) {
 }
 
 impl CheckedRule for ShopLook {
-    fn faults(&self) -> Vec<FieldFault> {
-        let mut check = Check::default();
+    fn check_rules(&self, check: &mut Check) {
         let contact = &self.contact;
-        self.colours.check(&mut check);
+        self.colours.check(check);
         for (at, text, is_line) in [
             ("/description", &self.description, true),
             ("/tax_note", &self.tax_note, true),
@@ -130,7 +128,7 @@ impl CheckedRule for ShopLook {
             ("/contact/address", &contact.address, false),
             ("/contact/hours", &contact.hours, false),
         ] {
-            check_text(&mut check, at, text.as_ref(), is_line);
+            check_text(check, at, text.as_ref(), is_line);
         }
         for (at, line) in [
             ("/contact/phone", &contact.phone),
@@ -150,7 +148,7 @@ impl CheckedRule for ShopLook {
             check.require(is_outside, format_args!("/contact/social_links/{row}"), message);
         }
         for (row, section) in check.list("/sections", &self.sections, Self::SECTIONS_MAX) {
-            check_section(&mut check, &format!("/sections/{row}"), section);
+            check_section(check, &format!("/sections/{row}"), section);
         }
         let tiles: usize = self.sections.iter().map(HomeSection::tile_count).sum();
         let message = ErrorText::new("must have at most {max} products and categories in all, has {count}")
@@ -165,8 +163,7 @@ impl CheckedRule for ShopLook {
             .with("count", entries.len());
         check.require(entries.len() <= LINKS_MAX, "/header_menu", message);
         for (at, entry) in entries.iter().take(LINKS_MAX) {
-            check_entry(&mut check, at, entry);
+            check_entry(check, at, entry);
         }
-        check.faults
     }
 }

@@ -2,11 +2,10 @@
 
 use agora_domain::{
     ErrorText,
-    check::{Check, FieldFault},
+    check::{Check, CheckedRule, FieldFault},
     document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction},
     form,
     people::{AuditTopic, Permission},
-    pricing::CheckedRule,
     shop::{KEY_PARAMETERS_MAX, WebLink},
 };
 use schemars::JsonSchema;
@@ -81,8 +80,7 @@ impl Redirect {
 }
 
 impl CheckedRule for Redirect {
-    fn faults(&self) -> Vec<FieldFault> {
-        let mut check = Check::default();
+    fn check_rules(&self, check: &mut Check) {
         for (at, text) in [("/from", &self.from), ("/to", &self.to)] {
             match WebLink::parse(text) {
                 Some(_) => check.line(at, text, ADDRESS_CHARS_MAX),
@@ -100,7 +98,6 @@ impl CheckedRule for Redirect {
                 .with("count", count);
             check.require(count <= KEY_PARAMETERS_MAX, "/from", message);
         }
-        check.faults
     }
 }
 

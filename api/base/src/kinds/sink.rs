@@ -5,12 +5,11 @@
 use agora_domain::{
     ErrorText,
     bucket::{BucketTarget, check_word},
-    check::{Check, FieldFault},
+    check::{Check, CheckedRule},
     command::NAME_CHARS_MAX,
     document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, ListKey, ListLimit},
     form,
     people::{AuditTopic, Permission},
-    pricing::CheckedRule,
     time::Timestamp,
     webhooks::{KafkaAuth, KafkaTarget, NatsAuth, NatsTarget, SERVERS_MAX, host_and_port},
 };
@@ -143,34 +142,32 @@ fn check_broker(check: &mut Check, at: &str, servers: &[String], username: Optio
 }
 
 impl CheckedRule for Sink {
-    fn faults(&self) -> Vec<FieldFault> {
-        let mut check = Check::default();
+    fn check_rules(&self, check: &mut Check) {
         check.line("/name", &self.name, NAME_CHARS_MAX);
         let targets = [self.nats.is_some(), self.kafka.is_some(), self.s3.is_some()];
         let has_one = targets.into_iter().filter(|is_given| *is_given).count() == 1;
         check.require(has_one, "", "must have exactly one of nats, kafka and s3");
         let mut needs_secret = self.s3.is_some();
         if let Some(nats) = &self.nats {
-            check_broker(&mut check, "/nats", &nats.servers, nats.username.as_deref(), nats.auth == NatsAuth::Password);
+            check_broker(check, "/nats", &nats.servers, nats.username.as_deref(), nats.auth == NatsAuth::Password);
             // An empty token is invalid, and `$` begins the subjects of the server itself.
             for token in nats.subject_prefix.splitn(4, '.') {
-                check_word(&mut check, "/nats/subject_prefix", token, "-_");
+                check_word(check, "/nats/subject_prefix", token, "-_");
             }
             needs_secret |= nats.auth != NatsAuth::None;
         }
         if let Some(kafka) = &self.kafka {
             let signs_in = kafka.auth != KafkaAuth::None;
-            check_broker(&mut check, "/kafka", &kafka.servers, kafka.username.as_deref(), signs_in);
-            check_word(&mut check, "/kafka/topic", &kafka.topic, "-._");
+            check_broker(check, "/kafka", &kafka.servers, kafka.username.as_deref(), signs_in);
+            check_word(check, "/kafka/topic", &kafka.topic, "-._");
             needs_secret |= signs_in;
         }
         if let Some(s3) = &self.s3 {
-            s3.check("/s3", &mut check);
+            s3.check("/s3", check);
         }
         if needs_secret && self.secret.is_none() {
             check.wrong("/secret", "REQUIRED", "is required");
         }
-        check.faults
     }
 }
 

@@ -6,11 +6,10 @@ use std::collections::BTreeMap;
 
 use agora_domain::{
     ErrorText,
-    check::{Check, FieldFault},
+    check::{Check, CheckedRule},
     document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction},
     messages::Medium,
     people::{AuditTopic, Permission},
-    pricing::CheckedRule,
     shop::ShopLanguage,
 };
 use schemars::JsonSchema;
@@ -189,8 +188,7 @@ impl NotificationTemplate {
 }
 
 impl CheckedRule for NotificationTemplate {
-    fn faults(&self) -> Vec<FieldFault> {
-        let mut check = Check::default();
+    fn check_rules(&self, check: &mut Check) {
         let media = Self::media_of(self.scene);
         let names = media.iter().map(|medium| medium.as_str()).collect::<Vec<_>>().join(", ");
         check.require(
@@ -211,7 +209,7 @@ impl CheckedRule for NotificationTemplate {
                 at,
                 ErrorText::new("is not used by {medium}").with("medium", self.medium.as_str()),
             );
-            self.check_text(&mut check, at, text, is_body);
+            self.check_text(check, at, text, is_body);
         }
         if matches!(self.scene, Scene::SignInCode | Scene::GiftCardIssued) {
             let has_code = |text: &String| {
@@ -221,8 +219,7 @@ impl CheckedRule for NotificationTemplate {
             let is_sent = self.provider_template_id.is_none() || self.parameters.values().any(has_code);
             check.require(is_sent, "/parameters", "must contain {{code}}");
         }
-        self.check_provider(&mut check);
-        check.faults
+        self.check_provider(check);
     }
 }
 

@@ -1,6 +1,6 @@
 //! The types of fields in request bodies. Each states a limit once, for its check and its schema.
 //!
-//! Parsing accepts any value of the right JSON type. [`Check::read`] then returns the valid value or
+//! Parsing accepts any value of the right JSON type. [`Unchecked::check`] then returns the valid value or
 //! notes an error, so a request gets all its errors at once.
 
 use std::{fmt, marker::PhantomData};
@@ -57,6 +57,20 @@ impl<U: Unchecked> Unchecked for Omittable<U> {
 
     fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<Self::Valid> {
         self.0.check(check, at)
+    }
+}
+
+/// A field whose JSON type is its only rule, such as an enum.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline, description = "")]
+pub struct Plain<T>(pub T);
+
+impl<T> Unchecked for Plain<T> {
+    type Valid = T;
+
+    fn check(self, _: &mut Check, _: fmt::Arguments<'_>) -> Option<T> {
+        Some(self.0)
     }
 }
 

@@ -4,6 +4,7 @@ pub mod as_of;
 pub mod as_sent;
 pub mod body;
 pub mod check;
+pub mod checked_body;
 pub mod cursor;
 pub mod fields;
 pub mod fingerprint;

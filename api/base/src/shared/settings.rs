@@ -129,11 +129,11 @@ impl SettingsPatch {
     fn into_changes(self, known: &[ShopLanguage]) -> ApiResult<FieldChanges> {
         let mut check = Check::default();
         let mut changes = FieldChanges::default();
-        changes.read(&mut check, "name", self.name);
+        changes.read(&mut check, "", "name", self.name);
         changes.set("currency", self.currency.0.map(|currency| check.value("/currency", currency).map(Text)));
-        changes.read(&mut check, "time_zone", self.time_zone);
+        changes.read(&mut check, "", "time_zone", self.time_zone);
         changes.set("rounding", self.rounding.0);
-        changes.read(&mut check, "normal_order_overtime", self.normal_order_overtime);
+        changes.read(&mut check, "", "normal_order_overtime", self.normal_order_overtime);
 
         if let Some(Some(language)) = &self.language.0 {
             check.language(format_args!("/language"), "WRONG_TYPE", language.tag(), known);
@@ -147,6 +147,7 @@ impl SettingsPatch {
         changes.set("public_url", self.public_url.0.map(|given| given.map(|url| check_public_url(&mut check, &url))));
         changes.set("drop_alerts", self.drop_alerts.0);
         changes.set("files_in_own_language", self.files_in_own_language.0);
-        changes.done(check)
+        let changes = changes.not_empty(&mut check, "");
+        Ok(check.done(changes)?)
     }
 }

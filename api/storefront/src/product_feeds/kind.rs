@@ -1,11 +1,10 @@
 //! The settings of one product feed.
 
 use agora_domain::{
-    check::{Check, FieldFault},
+    check::{Check, CheckedRule},
     document::{DocumentBody, DocumentKind, ListLimit, NoAction, TERMS_LEVEL},
     form,
     people::{AuditTopic, Permission},
-    pricing::CheckedRule,
     shop::ShopLanguage,
 };
 use schemars::JsonSchema;
@@ -37,12 +36,10 @@ pub struct ProductFeed {
 }
 
 impl CheckedRule for ProductFeed {
-    fn faults(&self) -> Vec<FieldFault> {
-        let mut check = Check::default();
+    fn check_rules(&self, check: &mut Check) {
         if let Some(brand) = &self.own_brand {
             check.label(format_args!("/own_brand"), brand, BRAND_CHARS_MAX);
         }
-        check.faults
     }
 }
 

@@ -5,10 +5,9 @@ use std::collections::BTreeSet;
 use agora_api_base::kinds::FIXED_PAGES;
 use agora_domain::{
     ErrorText,
-    check::{Check, FieldFault},
+    check::{Check, CheckedRule},
     document::{DocumentBody, DocumentKind, NoAction, TERMS_LEVEL},
     form,
-    pricing::CheckedRule,
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -49,8 +48,7 @@ impl RootFiles {
 }
 
 impl CheckedRule for RootFiles {
-    fn faults(&self) -> Vec<FieldFault> {
-        let mut check = Check::default();
+    fn check_rules(&self, check: &mut Check) {
         let mut names = BTreeSet::new();
         for (row, file) in check.list("/files", &self.files, Self::FILES_MAX) {
             let at = format!("/files/{row}/name");
@@ -62,7 +60,6 @@ impl CheckedRule for RootFiles {
             let message = ErrorText::new("must have at most {max} bytes").with("max", TEXT_BYTES_MAX);
             check.require(fits, format!("/files/{row}/text"), message);
         }
-        check.faults
     }
 }
 

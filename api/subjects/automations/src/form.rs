@@ -9,7 +9,7 @@ use agora_api_base::{
     response::problem::{ApiResult, Code, Problem},
     shared::conditions::check_condition,
 };
-use agora_domain::{automations::Automation, fields::OwnFields, people::Permission, pricing::CheckedRule};
+use agora_domain::{automations::Automation, check::CheckedRule, fields::OwnFields, people::Permission};
 
 pub static FORM: Form<Automation> = Form::new(checked);
 

@@ -10,11 +10,12 @@ use agora_api_base::{
 };
 use agora_domain::{
     Command, Uid,
+    check::CheckedRule,
     coupon_request::{CodeSeed, CouponRequest},
     document::DocumentId,
     id::PrefixedId,
     people::Permission,
-    pricing::{CheckedRule, CouponBatch, PRINTED_COUPONS_MAX, Promotion},
+    pricing::{CouponBatch, PRINTED_COUPONS_MAX, Promotion},
     quota::QuotaKey,
 };
 use http::Method;

@@ -28,10 +28,11 @@ use agora_api_base::{
 use agora_domain::{
     Currency, Money, OrderId, Uid,
     buyers::Cart,
+    check::CheckedRule,
     document::DocumentId,
     form,
     people::Permission,
-    pricing::{CONDITION_CHARS_MAX, CheckedRule, CheckoutRule},
+    pricing::{CONDITION_CHARS_MAX, CheckoutRule},
     time::Timestamp,
 };
 use http::Method;

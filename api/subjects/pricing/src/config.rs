@@ -20,10 +20,11 @@ use agora_api_base::{
 use agora_domain::{
     Command, Currency,
     app::AppCapability,
+    check::CheckedRule,
     document::{DocumentBody, DocumentOperation, DocumentRequest},
     form,
     people::Permission,
-    pricing::{CheckedRule, TaxSettings, TradeSettings},
+    pricing::{TaxSettings, TradeSettings},
     rule_request::RuleRequest,
     shop::{GeneralSettings, Rounding},
 };

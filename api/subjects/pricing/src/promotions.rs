@@ -19,9 +19,10 @@ use agora_api_base::{
 use agora_domain::{
     Money, SkuId, Uid,
     catalogue::Product,
+    check::CheckedRule,
     id::PrefixedId,
     people::Permission,
-    pricing::{CatalogueTree, CheckedRule, Promotion, PromotionConflict, conflicts},
+    pricing::{CatalogueTree, Promotion, PromotionConflict, conflicts},
     quota::QuotaKey,
     shop::GeneralSettings,
 };

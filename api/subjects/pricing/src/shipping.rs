@@ -11,10 +11,11 @@ use agora_api_base::{
 use agora_domain::{
     Command, Currency, ErrorText,
     app::{App, AppCapability},
+    check::CheckedRule,
     document::DocumentId,
     id::PrefixedId,
     people::Permission,
-    pricing::{CheckedRule, ShippingMethod, ShippingTemplate},
+    pricing::{ShippingMethod, ShippingTemplate},
     rule_request::RuleRequest,
     shop::FlatFee,
 };

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{faults::CheckedRule, status::RuleStatus};
+use super::status::RuleStatus;
 use crate::{
-    check::{Check, FieldFault},
+    check::{Check, CheckedRule},
     document::{DocumentBody, DocumentKind, ListLimit, NoAction, TERMS_LEVEL},
     form,
     payment_method::PaymentMethod,
@@ -71,14 +71,12 @@ impl CheckoutRule {
 
 /// The condition is checked by the API, which knows the shop's own fields.
 impl CheckedRule for CheckoutRule {
-    fn faults(&self) -> Vec<FieldFault> {
-        let mut check = Check::default();
+    fn check_rules(&self, check: &mut Check) {
         check.line("/message", &self.message, MESSAGE_CHARS_MAX);
         check.list("/payment_methods", &self.payment_methods, METHODS_MAX);
         for (tag, own) in &self.translations {
             check.line(format_args!("/translations/{tag}/message"), &own.message, MESSAGE_CHARS_MAX);
         }
-        check.faults
     }
 }
 

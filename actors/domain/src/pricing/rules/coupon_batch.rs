@@ -4,12 +4,11 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    faults::CheckedRule,
     promotion::{BATCH_KIND, Promotion},
     status::RuleWindow,
 };
 use crate::{
-    check::{Check, FieldFault},
+    check::{Check, CheckedRule},
     document::{
         DocumentBody, DocumentId, DocumentKind, DocumentList, DocumentReference, ListKey, NoAction, SELLING_LEVEL,
         TERMS_LEVEL,
@@ -119,8 +118,7 @@ impl CouponBatch {
 }
 
 impl CheckedRule for CouponBatch {
-    fn faults(&self) -> Vec<FieldFault> {
-        let mut check = Check::default();
+    fn check_rules(&self, check: &mut Check) {
         check.code("/code", &self.code);
         check.range("/print", Some(self.print), 0, PRINTED_COUPONS_MAX);
         check.require(!self.public || self.print == 0, "/print", "must be 0 for a public batch");
@@ -139,7 +137,6 @@ impl CheckedRule for CouponBatch {
         check.range("/valid_for", self.valid_for, VALID_FOR_MIN, VALID_FOR_MAX);
         let outlasts_batch = self.extended_until.zip(self.ends_at).is_some_and(|(until, end)| until > end);
         check.require(!outlasts_batch, "/extended_until", "must be before or at ends_at");
-        check.faults
     }
 }
 

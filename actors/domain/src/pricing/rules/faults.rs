@@ -5,17 +5,9 @@ use std::{collections::BTreeSet, fmt::Display};
 
 use super::{place::is_country, status::RuleWindow};
 use crate::{
-    catalogue::PRICE_CODE_CHARS_MAX,
-    check::{Check, FieldFault},
-    error_text::ErrorText,
-    lengths::NAME_CHARS_MAX,
+    catalogue::PRICE_CODE_CHARS_MAX, check::Check, error_text::ErrorText, lengths::NAME_CHARS_MAX,
     money::AMOUNT_MINOR_MAX,
 };
-
-pub trait CheckedRule {
-    /// Returns all invalid fields. A rule may be stored only if there are none.
-    fn faults(&self) -> Vec<FieldFault>;
-}
 
 /// `at` is always a JSON Pointer, and an absent value is valid.
 impl Check {

@@ -4,12 +4,11 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    faults::CheckedRule,
     promotion::{MemberPrice, Promotion, PromotionType},
     status::{RuleStatus, RuleWindow},
 };
 use crate::{
-    check::{Check, FieldFault},
+    check::{Check, CheckedRule},
     document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction, SELLING_LEVEL},
     form,
     id::{SkuId, as_text},
@@ -90,15 +89,13 @@ impl FlashSale {
 }
 
 impl CheckedRule for FlashSale {
-    fn faults(&self) -> Vec<FieldFault> {
-        let mut check = Check::default();
+    fn check_rules(&self, check: &mut Check) {
         check.code_and_name(&self.code, &self.name);
         check.amount("/price_minor", self.price_minor, 0);
         check.range("/quota", Some(self.quota), 0, ON_HAND_UNITS_MAX);
         check.range("/per_user_cap", self.per_user_cap, 0, ON_HAND_UNITS_MAX);
         check.range("/admissions_per_second", Some(self.admissions_per_second), 1, ADMISSIONS_PER_SECOND_MAX);
         check.window("/", RuleWindow(self.starts_at, self.ends_at));
-        check.faults
     }
 }
 

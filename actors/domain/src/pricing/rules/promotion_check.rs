@@ -3,14 +3,13 @@
 use std::collections::BTreeSet;
 
 use super::{
-    faults::CheckedRule,
     promotion::{DiscountTier, GIFTS_MAX, Promotion, PromotionType, TIERS_MAX, WHOLE_BPS},
     scope::{PromotionScope, SCOPE_CATEGORIES_MAX, SCOPE_SKUS_MAX},
     status::RuleWindow,
 };
 use crate::{
     catalogue::{Category, LIST_CUSTOMERS_MAX, LIST_PRICES_MAX},
-    check::{Check, FieldFault},
+    check::{Check, CheckedRule},
     document::DocumentId,
     error_text::ErrorText,
     id::SkuId,
@@ -18,13 +17,12 @@ use crate::{
 };
 
 impl CheckedRule for Promotion {
-    fn faults(&self) -> Vec<FieldFault> {
-        let mut check = Check::default();
+    fn check_rules(&self, check: &mut Check) {
         check.code_and_name(&self.code, &self.name);
-        self.check_fields_of_type(&mut check);
-        self.check_numbers(&mut check);
-        self.check_lists(&mut check);
-        self.check_tiers(&mut check);
+        self.check_fields_of_type(check);
+        self.check_numbers(check);
+        self.check_lists(check);
+        self.check_tiers(check);
         if let Some(group) = &self.stack_group {
             check.short_line("/stack_group", group);
         }
@@ -33,7 +31,6 @@ impl CheckedRule for Promotion {
         check.require(self.needs_coupon || !self.goes_first, "/goes_first", "requires needs_coupon");
         let message = "can be changed only for PERCENT, FIXED and THRESHOLD_OFF, and only to ITEM or ORDER";
         check.require(self.stage.is_none_or(|stage| stage == self.stage()), "/stage", message);
-        check.faults
     }
 }
 

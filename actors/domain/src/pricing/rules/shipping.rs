@@ -7,7 +7,6 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     checkout_rule::CONDITION_CHARS_MAX,
-    faults::CheckedRule,
     place::{canonical_place, country_of_region, is_country, place_codes},
     postcode::{bounds, closeness, is_postcode_pattern, postcode_matches, sort_key},
     rate_apps::ShippingApp,
@@ -15,7 +14,7 @@ use super::{
     tax::STANDARD_TAX_CLASS,
 };
 use crate::{
-    check::{Check, FieldFault},
+    check::{Check, CheckedRule},
     country::iso_code,
     document::{
         AUDIT_LEVEL, DocumentBody, DocumentId, DocumentKind, DocumentList, DocumentReference, ListKey, NoAction,
@@ -236,8 +235,7 @@ impl ShippingTemplate {
 }
 
 impl CheckedRule for ShippingTemplate {
-    fn faults(&self) -> Vec<FieldFault> {
-        let mut check = Check::default();
+    fn check_rules(&self, check: &mut Check) {
         check.code("/code", &self.code);
         check.short_line("/tax_class", &self.tax_class);
         check.require(!self.zones.is_empty(), "/zones", "must have at least one zone");
@@ -254,7 +252,7 @@ impl CheckedRule for ShippingTemplate {
                     check.unique(at, canonical_place(place), &mut places);
                 }
             }
-            zone.check_postcodes(&mut check, &at("postcodes"), &mut patterns);
+            zone.check_postcodes(check, &at("postcodes"), &mut patterns);
             if let Some(days) = zone.delivery_days {
                 check.require(days.min <= days.max, at("delivery_days/min"), "must not exceed the most days");
             }
@@ -265,7 +263,6 @@ impl CheckedRule for ShippingTemplate {
             check.require(!is_unused, at("step_fee_minor"), "requires step");
             check.amount(at("free_over_minor"), zone.free_over_minor, 1);
         }
-        check.faults
     }
 }
 
@@ -332,14 +329,12 @@ fn manual_carrier() -> String {
 }
 
 impl CheckedRule for ShippingMethod {
-    fn faults(&self) -> Vec<FieldFault> {
-        let mut check = Check::default();
+    fn check_rules(&self, check: &mut Check) {
         check.code_and_name(&self.code, &self.name);
         check.short_line("/carrier", &self.carrier);
         if let Some(app) = &self.app {
             check.short_line("/app/service", &app.service);
         }
-        check.faults
     }
 }
 

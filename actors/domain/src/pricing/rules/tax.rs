@@ -6,13 +6,12 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    faults::CheckedRule,
     place::{canonical_place, country_of_region, place_codes},
     status::RuleWindow,
     tax_policy::TaxPolicy,
 };
 use crate::{
-    check::{Check, FieldFault},
+    check::{Check, CheckedRule},
     document::{DocumentBody, DocumentKind, NoAction, SELLING_LEVEL, TERMS_LEVEL},
     form,
     people::{AuditTopic, Permission},
@@ -209,15 +208,14 @@ impl TaxSettings {
 }
 
 impl CheckedRule for TaxSettings {
-    fn faults(&self) -> Vec<FieldFault> {
-        let mut check = Check::default();
+    fn check_rules(&self, check: &mut Check) {
         let mut codes = BTreeSet::new();
         for (number, class) in check.list("/classes", &self.classes, CLASSES_MAX) {
             check.short_line(format_args!("/classes/{number}/code"), &class.code);
             check.unique(format_args!("/classes/{number}/code"), &class.code, &mut codes);
             for (row, rate) in check.list(format_args!("/classes/{number}/rates"), &class.rates, RATES_MAX) {
                 let at = format!("/classes/{number}/rates/{row}");
-                rate.check(&mut check, &at, self.policy.is_some());
+                rate.check(check, &at, self.policy.is_some());
                 let collides =
                     |other: &TaxRate| other.place() == rate.place() && other.window().overlaps(rate.window());
                 if class.rates[..row].iter().any(collides) {
@@ -226,9 +224,8 @@ impl CheckedRule for TaxSettings {
             }
         }
         if let Some(policy) = &self.policy {
-            policy.check(&mut check);
+            policy.check(check);
         }
-        check.faults
     }
 }
 

@@ -5,9 +5,9 @@ use std::ops::Not;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{faults::CheckedRule, promotion::WHOLE_BPS};
+use super::promotion::WHOLE_BPS;
 use crate::{
-    check::{Check, FieldFault},
+    check::{Check, CheckedRule},
     document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction, SELLING_LEVEL},
     people::{AuditTopic, Permission},
 };
@@ -76,11 +76,9 @@ impl Default for TradeSettings {
 }
 
 impl CheckedRule for TradeSettings {
-    fn faults(&self) -> Vec<FieldFault> {
-        let mut check = Check::default();
+    fn check_rules(&self, check: &mut Check) {
         check.country("/country", &self.country);
         check.range("/max_total_discount_bps", Some(self.max_total_discount_bps), 0, WHOLE_BPS);
-        check.faults
     }
 }
 

@@ -14,7 +14,7 @@ use agora_api_base::{
         typed::Json,
     },
 };
-use agora_domain::{agents::AgentSettings, document::DocumentBody, people::Permission, pricing::CheckedRule};
+use agora_domain::{agents::AgentSettings, check::CheckedRule, document::DocumentBody, people::Permission};
 use http::Method;
 use schemars::JsonSchema;
 use serde::Serialize;

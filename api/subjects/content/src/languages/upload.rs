@@ -10,8 +10,8 @@ use agora_api_base::{
 };
 use agora_domain::{
     ErrorText,
+    check::CheckedRule,
     messages::Medium,
-    pricing::CheckedRule,
     shop::{LanguageFile, ShopLanguage},
 };
 use agora_language::{

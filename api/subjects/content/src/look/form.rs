@@ -8,11 +8,11 @@ use agora_api_base::{
 };
 use agora_domain::{
     ErrorText,
+    check::CheckedRule,
     content::LookText,
     document::DocumentBody,
     markdown,
     media::{MediaFile, MediaType, PictureHash},
-    pricing::CheckedRule,
     shop::ShopLanguage,
 };
 use serde_json::{Value, json};

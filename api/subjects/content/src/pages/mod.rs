@@ -9,7 +9,7 @@ use agora_api_base::{
     forms::{Form, RuleReader, routes},
     response::problem::ApiResult,
 };
-use agora_domain::{content::Page, document::ListKey, people::Permission, pricing::CheckedRule};
+use agora_domain::{check::CheckedRule, content::Page, document::ListKey, people::Permission};
 
 const ALL: &str = "/api/v2/pages";
 const ONE: &str = "/api/v2/pages/{page_id}";

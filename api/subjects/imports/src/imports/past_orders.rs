@@ -4,8 +4,8 @@ use agora_actors::ReadView;
 use agora_api_base::{documents::json_text, response::problem::ApiResult};
 use agora_domain::{
     buyers::{Customer, MovedCustomer, PastLine, PastOrder, PastPaymentStatus},
+    check::CheckedRule,
     document::{BODY_BYTES_MAX, DocumentRequest, TERMS_LEVEL},
-    pricing::CheckedRule,
 };
 use agora_files::{ImportedOrder, RowIssue};
 

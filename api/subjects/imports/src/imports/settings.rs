@@ -9,10 +9,10 @@ use agora_api_base::{
 };
 use agora_domain::{
     Uid,
-    check::Check,
+    check::{Check, CheckedRule},
     document::{DocumentBody, DocumentRequest},
     fields::{DEFINITIONS_MAX, FIELDS_MAX, FieldOwner, OwnField, OwnFields},
-    pricing::{CheckedRule, TaxClass, TaxRate, TaxSettings},
+    pricing::{TaxClass, TaxRate, TaxSettings},
 };
 use agora_files::{CellPlace, ProblemCode, ReadFile, UNTAXED_CLASS, Visibility};
 

@@ -9,7 +9,7 @@ use agora_api_base::{
     response::problem::{ApiResult, FieldError, Problem},
     state::ApiState,
 };
-use agora_domain::{ErrorText, messages::Medium, pricing::CheckedRule, shop::ShopLanguage};
+use agora_domain::{ErrorText, check::CheckedRule, messages::Medium, shop::ShopLanguage};
 use schemars::JsonSchema;
 use serde::Deserialize;
 

@@ -9,10 +9,10 @@ use agora_api_base::{
 use agora_domain::{
     Money,
     aftersales::CaseStatus,
+    check::CheckedRule,
     media::{MediaFile, MediaType},
     messages::Medium,
     people::Role,
-    pricing::CheckedRule,
     shop::ShopLanguage,
 };
 use agora_language::{Languages, TextArea};

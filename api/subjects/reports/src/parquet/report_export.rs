@@ -5,11 +5,10 @@
 use agora_api_base::response::text::Trace;
 use agora_domain::{
     bucket::BucketTarget,
-    check::{Check, FieldFault},
+    check::{Check, CheckedRule},
     document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind},
     form,
     people::{AuditTopic, Permission},
-    pricing::CheckedRule,
     time::Timestamp,
 };
 use schemars::JsonSchema;
@@ -49,12 +48,10 @@ pub enum ReportExportAction {
 }
 
 impl CheckedRule for ReportExport {
-    fn faults(&self) -> Vec<FieldFault> {
-        let mut check = Check::default();
+    fn check_rules(&self, check: &mut Check) {
         if let Some(s3) = &self.s3 {
-            s3.check("/s3", &mut check);
+            s3.check("/s3", check);
         }
-        check.faults
     }
 }
 

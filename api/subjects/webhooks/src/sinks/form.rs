@@ -6,7 +6,7 @@ use agora_api_base::{
     response::problem::ApiResult,
 };
 use agora_api_feed::events::TypeFilter;
-use agora_domain::{ErrorText, pricing::CheckedRule};
+use agora_domain::{ErrorText, check::CheckedRule};
 use serde_json::Value;
 
 pub static FORM: Form<Sink> = Form::new(checked).checking_changes(check_change);
