@@ -8,13 +8,13 @@ use agora_api_base::{
         permissions::OpenTo,
     },
     documents::json_text,
-    endpoint::{Call, Endpoint, JsonBody, OptionalSentBody, written_document},
+    endpoint::{Call, Endpoint, JsonBody, OptionalSentBody, Valid, written_document},
     kinds::CartReminder,
     request::{
         as_sent::SentRequest,
-        check::Check,
+        checked_body::{Check, ValidFields, apply},
         headers::Reading,
-        inputs::{GivenId, Ranged},
+        inputs::{GivenId, Plain, Ranged},
     },
     response::problem::{ApiResult, Code, FieldError, Problem},
     shared::buyers::cart_access::StoredCart,
@@ -88,22 +88,24 @@ pub fn endpoints() -> Vec<Endpoint> {
     ]
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct CartQuantity {
     /// Replaces the quantity of the line. 0 removes it.
     quantity: Ranged<u32, 0, { QUANTITY_UNITS_MAX as i64 }>,
     /// The values of own fields that change. Null removes one. The line then has another id.
-    fields: Option<GivenValues>,
+    fields: Option<Plain<GivenValues>>,
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewCartLine {
     sku_id: GivenId<SkuId>,
     quantity: Ranged<u32, 1, { QUANTITY_UNITS_MAX as i64 }>,
     /// The values of own fields.
-    fields: Option<GivenValues>,
+    fields: Option<Plain<GivenValues>>,
 }
 
 fn line_parameter(name: &str) -> Option<Value> {
@@ -280,18 +282,12 @@ async fn patch(call: Call, JsonBody(mut given): JsonBody<CartPatch>) -> ApiResul
     show_predicted(&call, prices, &written).await
 }
 
-async fn put_line(call: Call, JsonBody(given): JsonBody<CartQuantity>) -> ApiResult<CartReply> {
-    let mut check = Check::default();
-    let quantity = check.read("/quantity", given.quantity);
-    set_line(&call, check.done(quantity)?, given.fields).await
+async fn put_line(call: Call, Valid(given): Valid<CartQuantity>) -> ApiResult<CartReply> {
+    set_line(&call, given.quantity, given.fields).await
 }
 
-async fn add_line(call: Call, JsonBody(given): JsonBody<NewCartLine>) -> ApiResult<CartReply> {
-    let mut check = Check::default();
-    let sku_id = check.read("/sku_id", given.sku_id);
-    let quantity = check.read("/quantity", given.quantity);
-    let (sku_id, quantity) = check.done(sku_id.zip(quantity))?;
-    replace_line(&call, None, Some(sku_id), quantity, Some(given.fields.unwrap_or_default())).await
+async fn add_line(call: Call, Valid(given): Valid<NewCartLine>) -> ApiResult<CartReply> {
+    replace_line(&call, None, Some(given.sku_id), given.quantity, Some(given.fields.unwrap_or_default())).await
 }
 
 /// Adds units, or replaces the line `old_id`. Only new values are checked, so a buyer can always change a quantity.

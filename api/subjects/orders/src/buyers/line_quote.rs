@@ -3,7 +3,11 @@
 use agora_api_base::{
     access::{auth::Access, permissions::OpenTo},
     endpoint::{Call, Endpoint, SentBody},
-    request::{check::Check, headers::Reading, inputs::GivenId},
+    request::{
+        checked_body::{ValidFields, apply},
+        headers::Reading,
+        inputs::{GivenId, Plain},
+    },
     response::{
         money::MoneyView,
         problem::{ApiResult, Code, Problem},
@@ -33,12 +37,13 @@ pub fn endpoints() -> Vec<Endpoint> {
     ]
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct LineQuoteRequest {
     sku_id: GivenId<SkuId>,
     /// The values so far. Invalid ones are left out.
-    fields: Option<GivenValues>,
+    fields: Option<Plain<GivenValues>>,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -51,17 +56,14 @@ struct LineQuote {
 
 async fn quote(call: Call, sent: ApiResult<SentBody<LineQuoteRequest>>) -> ApiResult<Json<LineQuote>> {
     call.api.limits.count_page_view(call.network.filter(|_| call.caller.is_buyer()))?;
-    let given = sent?.parse()?;
-    let mut check = Check::default();
-    let sku_id = check.read("/sku_id", given.sku_id);
-    let sku_id = check.done(sku_id)?;
+    let given = sent?.valid()?;
     let values = given.fields.unwrap_or_default().applied_to(FieldValues::new());
 
     let view = call.view(Reading::Many).await?;
-    let sku = find_sku(&view, sku_id)?;
+    let sku = find_sku(&view, given.sku_id)?;
     let for_visitor = call.caller.is_buyer();
     if for_visitor && !is_for_sale(&call, &view, &sku)? {
-        return Err(Problem::not_found(SkuId::KIND, sku_id.to_string()));
+        return Err(Problem::not_found(SkuId::KIND, given.sku_id.to_string()));
     }
 
     let rules = call.api.shop.rules()?;

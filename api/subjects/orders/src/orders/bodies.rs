@@ -1,8 +1,13 @@
 //! Request bodies of `/orders`, and their conversion to commands.
 
+use std::fmt;
+
 use agora_api_base::{
-    request::{check::Check, inputs::FreeText},
-    response::{money::GivenMoney, problem::ApiResult},
+    request::{
+        checked_body::{Check, Checked, Unchecked, ValidFields, apply},
+        inputs::{FreeText, Plain},
+    },
+    response::money::GivenMoney,
     shared::postal_address::AddressBody,
 };
 use agora_domain::{
@@ -15,6 +20,7 @@ use serde::Deserialize;
 
 use super::staff_bodies::staff_command;
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Cancellation {
@@ -24,14 +30,38 @@ pub struct Cancellation {
     refund_deposit: Option<bool>,
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Payment {
     #[schemars(extend("enum" = ["balance", "cash_on_delivery", "mock"]))]
-    provider: String,
+    provider: DirectMethod,
     expected_total: Option<GivenMoney>,
     /// For a presale: the instalment, so that a repeated deposit does not pay the balance.
-    kind: Option<Instalment>,
+    kind: Option<Plain<Instalment>>,
+}
+
+/// A method that needs neither a provider nor a confirmation by staff.
+#[derive(Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline, description = "")]
+struct DirectMethod(String);
+
+impl Unchecked for DirectMethod {
+    type Valid = PaymentMethod;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<PaymentMethod> {
+        let method = check.payment_method(at, &self.0)?;
+        let message = match method {
+            PaymentMethod::Balance | PaymentMethod::Mock | PaymentMethod::CashOnDelivery => return Some(method),
+            PaymentMethod::BankTransfer | PaymentMethod::Manual(_) => {
+                ErrorText::new("must not be {name}: staff confirm a transfer with /confirm-payment")
+            }
+            _ => ErrorText::new("must not be {name}: begin such a payment with POST /payments"),
+        };
+        check.wrong(at, "INVALID", message.with("name", method.as_str()));
+        None
+    }
 }
 
 /// Ships all that is left of an order, without a parcel. `POST /shipments` creates a tracked one.
@@ -46,6 +76,25 @@ pub struct Shipment {
     note: Option<FreeText>,
 }
 
+impl Unchecked for Shipment {
+    type Valid = ShippingDetails;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<ShippingDetails> {
+        let mut text =
+            |name: &str, given: Option<FreeText>| check.value(format_args!("{at}/{name}"), given).unwrap_or_default();
+        let details = ShippingDetails {
+            carrier: text("carrier", self.carrier),
+            tracking_no: text("tracking_no", self.tracking_no),
+            note: text("note", self.note),
+        };
+        // The order's history also shows the details as one text, which has the same maximum length
+        // as every text.
+        check.long_text(format_args!("{at}/note"), details.text(), TEXT_CHARS_MAX);
+        Some(details)
+    }
+}
+
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct AddressChange {
@@ -55,81 +104,32 @@ pub struct AddressChange {
     keep_price: Option<bool>,
 }
 
-impl Cancellation {
-    /// # Errors
-    /// 400 with all errors of the body.
-    pub fn into_command(self, order: OrderId) -> ApiResult<Command> {
-        let mut check = Check::default();
-        let reason = check.read("/reason", self.reason.unwrap_or_default());
-        Ok(check.done(reason.map(|reason| match self.refund_deposit {
-            Some(true) => staff_command(order, StaffOrderAction::CancelWithRefund { reason }),
-            _ => Command::CancelOrder { order, reason },
-        }))?)
+pub fn cancel(order: OrderId, given: Checked<Cancellation>) -> Command {
+    let reason = given.reason.unwrap_or_default();
+    match given.refund_deposit {
+        Some(true) => staff_command(order, StaffOrderAction::CancelWithRefund { reason }),
+        _ => Command::CancelOrder { order, reason },
     }
 }
 
-impl Payment {
-    /// Returns the oldest command for this payment. It never confirms cash or a bank transfer.
-    ///
-    /// # Errors
-    /// 400 with all errors of the body.
-    pub fn into_command(self, order: OrderId) -> ApiResult<Command> {
-        let mut check = Check::default();
-        let expected_total = check.value("/expected_total", self.expected_total);
-        let action = |action| Some(Command::OrderAction { order, action });
-        let command = match check.payment_method(format_args!("/provider"), &self.provider) {
-            Some(PaymentMethod::Balance) if expected_total.is_none() && self.kind.is_none() => {
-                Some(Command::PayOrder { order, provider: Provider::Balance })
-            }
-            Some(method @ (PaymentMethod::Balance | PaymentMethod::Mock)) => {
-                action(OrderAction::Pay(PaymentRequest { expected_total, instalment: self.kind, ..method.into() }))
-            }
-            Some(PaymentMethod::CashOnDelivery) => action(OrderAction::PayOnDelivery { expected_total }),
-            Some(method @ (PaymentMethod::BankTransfer | PaymentMethod::Manual(_))) => {
-                let message = ErrorText::new("must not be {name}: staff confirm a transfer with /confirm-payment");
-                check.wrong("/provider", "INVALID", message.with("name", method.as_str()));
-                None
-            }
-            Some(method) => {
-                let message = ErrorText::new("must not be {name}: begin such a payment with POST /payments");
-                check.wrong("/provider", "INVALID", message.with("name", method.as_str()));
-                None
-            }
-            None => None,
-        };
-        Ok(check.done(command)?)
-    }
+/// Returns the oldest command for this payment. It never confirms cash or a bank transfer.
+pub fn pay(order: OrderId, given: Checked<Payment>) -> Command {
+    let expected_total = given.expected_total;
+    let action = match given.provider {
+        PaymentMethod::Balance if expected_total.is_none() && given.kind.is_none() => {
+            return Command::PayOrder { order, provider: Provider::Balance };
+        }
+        PaymentMethod::CashOnDelivery => OrderAction::PayOnDelivery { expected_total },
+        method => OrderAction::Pay(PaymentRequest { expected_total, instalment: given.kind, ..method.into() }),
+    };
+    Command::OrderAction { order, action }
 }
 
-impl AddressChange {
-    /// # Errors
-    /// 400 with all errors of the body.
-    pub fn into_command(self, order: OrderId) -> ApiResult<Command> {
-        let mut check = Check::default();
-        let address = check.read("/address", self.address);
-        let address = Box::new(check.done(address)?);
-        let action = match self.keep_price {
-            Some(true) => OrderAction::Correct(OrderCorrection::ChangeAddressAtSamePrice(address)),
-            _ => OrderAction::ChangeAddress(address),
-        };
-        Ok(Command::OrderAction { order, action })
-    }
-}
-
-impl Shipment {
-    /// # Errors
-    /// 400 with all errors of the body.
-    pub fn into_command(self, order: OrderId) -> ApiResult<Command> {
-        let mut check = Check::default();
-        let mut text = |at: &str, given: Option<FreeText>| check.value(at, given).unwrap_or_default();
-        let details = ShippingDetails {
-            carrier: text("/carrier", self.carrier),
-            tracking_no: text("/tracking_no", self.tracking_no),
-            note: text("/note", self.note),
-        };
-        // The order's history also shows the details as one text, which has the same maximum length
-        // as every text.
-        check.long_text(format_args!("/note"), details.text(), TEXT_CHARS_MAX);
-        Ok(check.done(Some(Command::ship(order, details)))?)
-    }
+pub fn change_address(order: OrderId, given: Checked<AddressChange>) -> Command {
+    let address = Box::new(given.address);
+    let action = match given.keep_price {
+        Some(true) => OrderAction::Correct(OrderCorrection::ChangeAddressAtSamePrice(address)),
+        _ => OrderAction::ChangeAddress(address),
+    };
+    Command::OrderAction { order, action }
 }

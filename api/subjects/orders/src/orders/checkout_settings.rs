@@ -1,16 +1,15 @@
 //! `/config/checkout`: the payment methods of the shop, the limits for visitors, and the deadlines of orders.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, fmt};
 
 use agora_api_base::{
-    documents::{FieldChanges, only_document},
+    documents::only_document,
     endpoint::Endpoint,
     request::{
         body::pointer_step,
-        check::Check,
-        inputs::{FreeText, GivenSpan, Omittable, Ranged},
+        checked_body::{Check, Patch, Unchecked, apply},
+        inputs::{FreeText, GivenSpan, Omittable, Plain, Ranged},
     },
-    response::problem::ApiResult,
 };
 use agora_domain::{
     Currency, ErrorText,
@@ -44,28 +43,29 @@ pub fn endpoints() -> Vec<Endpoint> {
         only_document::read::<CheckoutSettings>(PATH, "getCheckoutSettings")
             .needs(Permission::SettingsRead)
             .about("Returns the payment methods, the limits for visitors and the deadlines of orders."),
-        only_document::patch::<CheckoutSettings, _>(PATH, "changeCheckoutSettings", CheckoutPatch::into_changes)
+        only_document::patch::<CheckoutSettings, CheckoutPatch>(PATH, "changeCheckoutSettings")
             .needs(Permission::SettingsWrite)
             .about("Changes some checkout settings. `null` restores a default. With `mock`, buyers pay nothing."),
     ]
 }
 
 /// Null restores the default.
+#[apply(Patch)]
 #[derive(Default, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 #[schemars(extend("minProperties" = 1))]
 struct CheckoutPatch {
     public_checkout: Omittable<Option<bool>>,
     #[schemars(length(min = 1), extend("uniqueItems" = true))]
-    payment_methods: Omittable<Option<Vec<PaymentMethod>>>,
+    payment_methods: Omittable<Option<OfferedMethods>>,
     cash_on_delivery_max_minor: Omittable<Option<AmountLimit>>,
-    bank_details: Omittable<Option<FreeText>>,
+    bank_details: Omittable<BankDetails>,
     flash_order_overtime: Omittable<Option<TimeToPay>>,
     bank_transfer_overtime: Omittable<Option<TimeToPay>>,
     confirm_overtime: Omittable<Option<TimeAfterShipment>>,
     finish_overtime: Omittable<Option<TimeAfterShipment>>,
     #[schemars(extend("maxProperties" = CODES_MAX))]
-    cash_on_delivery_max: Omittable<Option<BTreeMap<String, Option<AmountLimit>>>>,
+    cash_on_delivery_max: Omittable<Option<CashLimits>>,
     cash_on_delivery_listed_only: Omittable<Option<bool>>,
     early_cash_needs_amount: Omittable<Option<bool>>,
     bank_transfer_max_minor: Omittable<Option<AmountLimit>>,
@@ -79,78 +79,88 @@ struct CheckoutPatch {
     paused_shipping_blocked: Omittable<Option<bool>>,
     unproven_profiles_removed: Omittable<Option<bool>>,
     #[schemars(length(max = CODES_MAX), inner(pattern("^[A-Z]{2}$")))]
-    countries: Omittable<Option<Vec<String>>>,
+    countries: Omittable<Option<CountryCodes>>,
     /// Whether visitors accept the terms and the page on returns by a notice or by ticking a box.
     /// Default: they are not asked.
-    consent: Omittable<Option<ConsentMode>>,
+    consent: Omittable<Option<Plain<ConsentMode>>>,
 }
 
-impl CheckoutPatch {
-    fn into_changes(self) -> ApiResult<FieldChanges> {
-        let (mut check, mut changes) = (Check::default(), FieldChanges::default());
-        if let Some(Some(methods)) = &self.payment_methods.0 {
-            if methods.contains(&PaymentMethod::GiftCard) {
-                let message = "must not have gift_card: every card with a balance is accepted";
-                check.wrong("/payment_methods", "INVALID", message);
-            }
-            let distinct = PaymentMethod::every().filter(|method| methods.contains(method)).count();
-            if distinct == 0 || distinct < methods.len() {
-                check.wrong("/payment_methods", "INVALID", "must have at least one method, and none twice");
-            }
+#[derive(Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline, description = "")]
+struct OfferedMethods(Vec<PaymentMethod>);
+
+impl Unchecked for OfferedMethods {
+    type Valid = Vec<PaymentMethod>;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<Vec<PaymentMethod>> {
+        let methods = self.0;
+        if methods.contains(&PaymentMethod::GiftCard) {
+            check.wrong(at, "INVALID", "must not have gift_card: every card with a balance is accepted");
         }
-        changes.set("public_checkout", self.public_checkout.0);
-        changes.set("payment_methods", self.payment_methods.0);
-        changes.read(&mut check, "cash_on_delivery_max_minor", self.cash_on_delivery_max_minor);
-        changes
-            .set("bank_details", self.bank_details.0.map(|text| check.read("/bank_details", text.unwrap_or_default())));
-        changes.read(&mut check, "flash_order_overtime", self.flash_order_overtime);
-        changes.read(&mut check, "bank_transfer_overtime", self.bank_transfer_overtime);
-        changes.read(&mut check, "confirm_overtime", self.confirm_overtime);
-        changes.read(&mut check, "finish_overtime", self.finish_overtime);
-        changes.read(&mut check, "bank_transfer_max_minor", self.bank_transfer_max_minor);
-        changes.read(&mut check, "unpaid_share_max_bps", self.unpaid_share_max_bps);
-        changes.read(&mut check, "unpaid_allowance_units", self.unpaid_allowance_units);
-        changes.read(&mut check, "unpaid_orders_per_network_max", self.unpaid_orders_per_network_max);
-        changes.read(&mut check, "abandoned_holds_max", self.abandoned_holds_max);
-        changes.read(&mut check, "line_quantity_max", self.line_quantity_max);
-        changes.read(&mut check, "coupons_per_order_max", self.coupons_per_order_max);
-        changes.set("cash_on_delivery_listed_only", self.cash_on_delivery_listed_only.0);
-        changes.set("early_cash_needs_amount", self.early_cash_needs_amount.0);
-        changes.set("free_skus_blocked", self.free_skus_blocked.0);
-        changes.set("paused_shipping_blocked", self.paused_shipping_blocked.0);
-        changes.set("unproven_profiles_removed", self.unproven_profiles_removed.0);
-        changes.set("consent", self.consent.0);
-        changes.set(
-            "cash_on_delivery_max",
-            self.cash_on_delivery_max.0.map(|given| Some(cash_limits(&mut check, given?))),
-        );
-        changes.set("countries", self.countries.0.map(|given| Some(countries(&mut check, given?))));
-        changes.done(check)
+        let distinct = PaymentMethod::every().filter(|method| methods.contains(method)).count();
+        if distinct == 0 || distinct < methods.len() {
+            check.wrong(at, "INVALID", "must have at least one method, and none twice");
+        }
+        Some(methods)
     }
 }
 
-/// Returns a merge patch of the limits by currency: `null` removes one, and the others remain.
-fn cash_limits(check: &mut Check, given: BTreeMap<String, Option<AmountLimit>>) -> BTreeMap<String, Option<i64>> {
-    check_count(check, "/cash_on_delivery_max", given.len());
-    let checked = |(code, limit): (String, Option<AmountLimit>)| {
-        let at = format!("/cash_on_delivery_max{}", pointer_step(&code));
-        let currency: Currency = check.parsed(format_args!("{at}"), &code)?;
-        Some((currency.to_string(), check.value(at, limit)))
-    };
-    given.into_iter().take(CODES_MAX).filter_map(checked).collect()
-}
+/// Null becomes an empty text.
+#[derive(Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline, description = "")]
+struct BankDetails(Option<FreeText>);
 
-fn countries(check: &mut Check, mut codes: Vec<String>) -> Vec<String> {
-    check_count(check, "/countries", codes.len());
-    for (row, _) in codes.iter().enumerate().take(CODES_MAX).filter(|(_, code)| !is_known_country(code)) {
-        check.wrong(format_args!("/countries/{row}"), "INVALID", "must be a country code such as CN");
+impl Unchecked for BankDetails {
+    type Valid = String;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<String> {
+        self.0.unwrap_or_default().check(check, at)
     }
-    codes.sort_unstable();
-    codes.dedup();
-    codes
 }
 
-fn check_count(check: &mut Check, at: &str, count: usize) {
+/// A merge patch of the limits by currency: `null` removes one, and the others remain.
+#[derive(Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline, description = "")]
+struct CashLimits(BTreeMap<String, Option<AmountLimit>>);
+
+impl Unchecked for CashLimits {
+    type Valid = BTreeMap<String, Option<i64>>;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<Self::Valid> {
+        check_count(check, at, self.0.len());
+        let checked = |(code, limit): (String, Option<AmountLimit>)| {
+            let at = format!("{at}{}", pointer_step(&code));
+            let currency: Currency = check.parsed(format_args!("{at}"), &code)?;
+            Some((currency.to_string(), check.value(at, limit)))
+        };
+        Some(self.0.into_iter().take(CODES_MAX).filter_map(checked).collect())
+    }
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline, description = "")]
+struct CountryCodes(Vec<String>);
+
+impl Unchecked for CountryCodes {
+    type Valid = Vec<String>;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<Vec<String>> {
+        let mut codes = self.0;
+        check_count(check, at, codes.len());
+        for (row, _) in codes.iter().enumerate().take(CODES_MAX).filter(|(_, code)| !is_known_country(code)) {
+            check.wrong(format_args!("{at}/{row}"), "INVALID", "must be a country code such as CN");
+        }
+        codes.sort_unstable();
+        codes.dedup();
+        Some(codes)
+    }
+}
+
+fn check_count(check: &mut Check, at: fmt::Arguments<'_>, count: usize) {
     if count > CODES_MAX {
         let message = ErrorText::new("has {count} items, and no list may have more than {max}")
             .with("count", count)

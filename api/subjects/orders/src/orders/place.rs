@@ -1,12 +1,15 @@
 //! Placing orders, and changing what an unpaid order contains.
 
-use std::borrow::Cow;
+use std::{borrow::Cow, fmt};
 
 use agora_actors::{Consistency, Written};
 use agora_api_base::{
     access::{identity, permissions::OpenTo},
-    endpoint::{Call, Endpoint, JsonBody, SentBody, odd_answer},
-    request::{body::parse, check::Check},
+    endpoint::{Call, Endpoint, JsonBody, SentBody, Valid, odd_answer},
+    request::{
+        body::parse,
+        checked_body::{Check, Unchecked, ValidFields, apply},
+    },
     response::{
         money::GivenMoney,
         problem::{ApiResult, Code, Problem},
@@ -15,7 +18,7 @@ use agora_api_base::{
     },
     shared::{
         billing::{BillingField, take_billing},
-        items::{GivenItems, check_items},
+        items::{GivenItems, ValuedItems, check_items},
         postal_address::AddressBody,
         purchase_body::{CouponCodes, PurchaseBody, check_coupon_codes, check_shipping_method, read_destination},
     },
@@ -111,13 +114,28 @@ struct EditBody {
     expected_total: Option<GivenMoney>,
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "OrderAddition")]
 struct AdditionBody {
     /// Only the further items.
-    items: GivenItems,
+    items: AddedItems,
     expected_total: Option<GivenMoney>,
+}
+
+/// Items that may have values of own fields.
+#[derive(Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline, description = "")]
+struct AddedItems(GivenItems);
+
+impl Unchecked for AddedItems {
+    type Valid = ValuedItems;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<ValuedItems> {
+        check_items(check, at, &self.0.0, false)
+    }
 }
 
 async fn place(call: Call, sent: SentBody<NewOrder<'static>>) -> ApiResult<Created<OrderView<'static>>> {
@@ -237,16 +255,10 @@ async fn edit(call: Call, order: OrderId, JsonBody(given): JsonBody<EditBody>) -
     shown(&call, &written)
 }
 
-async fn add(
-    call: Call,
-    order: OrderId,
-    JsonBody(given): JsonBody<AdditionBody>,
-) -> ApiResult<Created<OrderView<'static>>> {
-    let mut check = Check::default();
-    let (items, values) = check_items(&mut check, format_args!("/items"), &given.items.0, false).unwrap_or_default();
+async fn add(call: Call, order: OrderId, Valid(given): Valid<AdditionBody>) -> ApiResult<Created<OrderView<'static>>> {
+    let (items, values) = given.items;
     let extras = [PurchaseExtras::of(FieldValues::new(), values)];
-    let expected_total = check.value("/expected_total", given.expected_total);
-    let addition = check.done(Some(OrderAddition { order, items, expected_total }))?;
+    let addition = OrderAddition { order, items, expected_total: given.expected_total };
 
     let written = call.write(Command::Purchase(PurchaseRequest::Add(Box::new(addition))).extended(&extras)).await?;
     let Answer::Order { order, .. } = &written.answer else { return Err(odd_answer(&written)) };

@@ -1,10 +1,14 @@
 //! `POST /orders/{no}/lines:remove`: takes units out of an order that is not paid in full.
 
-use std::sync::Arc;
+use std::{fmt, sync::Arc};
 
 use agora_api_base::{
-    endpoint::{Call, Endpoint, SentBody},
-    request::{check::Check, headers::Reading, inputs::FreeText},
+    endpoint::{Call, Endpoint, Valid},
+    request::{
+        checked_body::{Check, Unchecked},
+        headers::Reading,
+        inputs::FreeText,
+    },
     response::{
         problem::{ApiResult, Problem},
         typed::Json,
@@ -50,23 +54,24 @@ struct RemovalBody {
     reason: Option<FreeText>,
 }
 
-impl RemovalBody {
-    fn into_removal(self) -> ApiResult<Box<Removal>> {
-        let mut check = Check::default();
+impl Unchecked for RemovalBody {
+    type Valid = Box<Removal>;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<Box<Removal>> {
         let (lines, shipping) = (self.lines.unwrap_or_default(), self.shipping == Some(true));
         if lines.is_empty() && !shipping {
-            check.wrong("/lines", "REQUIRED", "must have a line, unless shipping is true");
+            check.wrong(format_args!("{at}/lines"), "REQUIRED", "must have a line, unless shipping is true");
         }
-        let lines = merged_lines(check_line_units(&mut check, format_args!("/lines"), &lines));
-        let reason = check.read("/reason", self.reason.unwrap_or_default());
-        Ok(Box::new(Removal { lines, is_shipped: false, shipping, reason: check.done(reason)? }))
+        let lines = merged_lines(check_line_units(check, format_args!("{at}/lines"), &lines));
+        let reason = check.read(format_args!("{at}/reason"), self.reason.unwrap_or_default())?;
+        Some(Box::new(Removal { lines, is_shipped: false, shipping, reason }))
     }
 }
 
-async fn remove(call: Call, sent: ApiResult<SentBody<RemovalBody>>) -> ApiResult<Json<OrderView<'static>>> {
+async fn remove(call: Call, given: ApiResult<Valid<RemovalBody>>) -> ApiResult<Json<OrderView<'static>>> {
     let is_dry_run = call.query()?.read("dry_run", "true or false", |text| text.parse().ok())? == Some(true);
     let order = call.order_in_path()?;
-    let removal = sent?.parse()?.into_removal()?;
+    let Valid(removal) = given?;
     if is_dry_run {
         return preview(&call, order, removal).await;
     }

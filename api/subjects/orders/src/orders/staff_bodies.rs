@@ -1,11 +1,13 @@
 //! Bodies of the requests to an order that only staff may send.
 
+use std::fmt;
+
 use agora_api_base::{
     request::{
-        check::Check,
-        inputs::{FreeText, Label},
+        checked_body::{Check, Checked, Unchecked, ValidFields, apply},
+        inputs::{FreeText, Label, Plain},
     },
-    response::{money::GivenMoney, problem::ApiResult},
+    response::money::GivenMoney,
 };
 use agora_domain::{
     Command, ErrorText, OrderId,
@@ -26,16 +28,17 @@ fn note(text: String) -> Option<StaffNote> {
     (!text.trim().is_empty()).then(|| StaffNote { text, author: String::new() })
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PaymentConfirmation {
     #[schemars(extend("enum" = Vec::from_iter(PaymentMethod::every().filter(|method| method.is_manual()))))]
-    provider: String,
+    provider: ConfirmedMethod,
     /// The money that has arrived. Default: all of `amount_due`.
     amount: Option<GivenMoney<1>>,
     expected_total: Option<GivenMoney>,
     /// For a presale: the instalment, so that a repeated deposit does not pay the balance.
-    kind: Option<Instalment>,
+    kind: Option<Plain<Instalment>>,
     /// Such as the number of a bank statement. The same method and reference count once.
     reference: Option<FreeText>,
     /// Confirms that this money pays several orders. Without it, a shop that is set up rejects a
@@ -43,33 +46,40 @@ pub struct PaymentConfirmation {
     shared: Option<bool>,
 }
 
-impl PaymentConfirmation {
-    pub fn into_command(self, order: OrderId) -> ApiResult<Command> {
-        let mut check = Check::default();
-        let method = check.payment_method(format_args!("/provider"), &self.provider);
-        if method.is_some_and(|method| !method.is_manual()) {
-            check.wrong(
-                "/provider",
-                "INVALID",
-                "must be cash_on_delivery, bank_transfer or manual_N; use /pay or /payments for others",
-            );
-        }
-        let amount = check.value("/amount", self.amount);
-        let expected_total = check.value("/expected_total", self.expected_total);
-        let reference = check.read("/reference", self.reference.unwrap_or_default());
-        let (method, reference) = check.done(method.zip(reference))?;
-        let payment = PaymentRequest { method, expected_total, instalment: self.kind, reference };
-        let action = match amount {
-            _ if self.shared == Some(true) => {
-                OrderAction::Correct(OrderCorrection::ReceiveShared(Box::new(payment), amount))
-            }
-            Some(amount) => OrderAction::Correct(OrderCorrection::Receive(Box::new(payment), amount)),
-            None => OrderAction::Pay(payment),
-        };
-        Ok(Command::OrderAction { order, action })
+#[derive(Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline, description = "")]
+struct ConfirmedMethod(String);
+
+impl Unchecked for ConfirmedMethod {
+    type Valid = PaymentMethod;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<PaymentMethod> {
+        let method = check.payment_method(at, &self.0)?;
+        let message = "must be cash_on_delivery, bank_transfer or manual_N; use /pay or /payments for others";
+        check.require(method.is_manual(), at, message);
+        Some(method)
     }
 }
 
+pub fn confirm_payment(order: OrderId, given: Checked<PaymentConfirmation>) -> Command {
+    let payment = PaymentRequest {
+        method: given.provider,
+        expected_total: given.expected_total,
+        instalment: given.kind,
+        reference: given.reference.unwrap_or_default(),
+    };
+    let action = match given.amount {
+        amount if given.shared == Some(true) => {
+            OrderAction::Correct(OrderCorrection::ReceiveShared(Box::new(payment), amount))
+        }
+        Some(amount) => OrderAction::Correct(OrderCorrection::Receive(Box::new(payment), amount)),
+        None => OrderAction::Pay(payment),
+    };
+    Command::OrderAction { order, action }
+}
+
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RefundConfirmation {
@@ -77,14 +87,11 @@ pub struct RefundConfirmation {
     reference: Option<FreeText>,
 }
 
-impl RefundConfirmation {
-    pub fn into_command(self, order: OrderId) -> ApiResult<Command> {
-        let mut check = Check::default();
-        let reference = check.read("/reference", self.reference.unwrap_or_default());
-        Ok(staff_command(order, StaffOrderAction::ConfirmRefund { reference: check.done(reference)? }))
-    }
+pub fn confirm_refund(order: OrderId, given: Checked<RefundConfirmation>) -> Command {
+    staff_command(order, StaffOrderAction::ConfirmRefund { reference: given.reference.unwrap_or_default() })
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct HoldReason {
@@ -92,12 +99,8 @@ pub struct HoldReason {
     reason: Option<FreeText>,
 }
 
-impl HoldReason {
-    pub fn into_command(self, order: OrderId) -> ApiResult<Command> {
-        let mut check = Check::default();
-        let reason = check.read("/reason", self.reason.unwrap_or_default());
-        Ok(staff_command(order, StaffOrderAction::Hold(note(check.done(reason)?))))
-    }
+pub fn hold(order: OrderId, given: Checked<HoldReason>) -> Command {
+    staff_command(order, StaffOrderAction::Hold(given.reason.and_then(note)))
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -107,14 +110,15 @@ pub struct NewStaffNote {
     text: FreeText,
 }
 
-impl NewStaffNote {
-    pub fn into_command(self, order: OrderId) -> ApiResult<Command> {
-        let mut check = Check::default();
-        let note = check.read("/text", self.text).map(note);
-        if note == Some(None) {
-            check.wrong("/text", "REQUIRED", "must not be blank");
+impl Unchecked for NewStaffNote {
+    type Valid = StaffOrderAction;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<StaffOrderAction> {
+        let note = note(check.read(format_args!("{at}/text"), self.text)?);
+        if note.is_none() {
+            check.wrong(format_args!("{at}/text"), "REQUIRED", "must not be blank");
         }
-        Ok(staff_command(order, StaffOrderAction::Note(check.done(note.flatten())?)))
+        note.map(StaffOrderAction::Note)
     }
 }
 
@@ -126,20 +130,21 @@ pub struct OrderTags {
     tags: Vec<Label<ORDER_TAG_CHARS_MAX>>,
 }
 
-impl OrderTags {
-    pub fn into_command(self, order: OrderId) -> ApiResult<Command> {
-        let mut check = Check::default();
+impl Unchecked for OrderTags {
+    type Valid = StaffOrderAction;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<StaffOrderAction> {
         if self.tags.len() > ORDER_TAGS_MAX {
             let message = ErrorText::new("must have at most {max} tags, has {count}")
                 .with("max", ORDER_TAGS_MAX)
                 .with("count", self.tags.len());
-            check.wrong("/tags", "TOO_MANY", message);
+            check.wrong(format_args!("{at}/tags"), "TOO_MANY", message);
         }
         let mut tags = Vec::new();
         for (row, tag) in self.tags.into_iter().enumerate().take(ORDER_TAGS_MAX) {
-            let tag = check.read(format_args!("/tags/{row}"), tag).filter(|tag| !tags.contains(tag));
+            let tag = check.read(format_args!("{at}/tags/{row}"), tag).filter(|tag| !tags.contains(tag));
             tags.extend(tag);
         }
-        Ok(check.done(Some(staff_command(order, StaffOrderAction::Tag(tags))))?)
+        Some(StaffOrderAction::Tag(tags))
     }
 }

@@ -3,8 +3,8 @@
 use agora_actors::Consistency;
 use agora_api_base::{
     access::{auth::Principal, identity, permissions::OpenTo},
-    endpoint::{Call, Endpoint, JsonBody, OptionalBody, SentBody},
-    request::body::{Nothing, parse_or_empty},
+    endpoint::{Call, Endpoint, NoBody, OptionalValid, SentBody, Valid, ValidBody},
+    request::{body::parse_or_empty, checked_body::valid},
     response::{
         problem::{ApiResult, Code, Problem},
         typed::Json,
@@ -17,83 +17,93 @@ use agora_domain::{
     purchase::Destination,
 };
 use http::Method;
-use schemars::JsonSchema;
-use serde::de::DeserializeOwned;
 
 use super::{
-    bodies::{AddressChange, Cancellation, Payment, Shipment},
+    bodies::{AddressChange, Cancellation, Payment, Shipment, cancel, change_address, pay},
     hidden_codes::check_destination,
     replies::shown,
-    staff_bodies::{HoldReason, NewStaffNote, OrderTags, PaymentConfirmation, RefundConfirmation, staff_command},
+    staff_bodies::{
+        HoldReason, NewStaffNote, OrderTags, PaymentConfirmation, RefundConfirmation, confirm_payment, confirm_refund,
+        hold, staff_command,
+    },
     views::OrderView,
 };
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        step("/api/v2/orders/{order_no}/cancel", "cancelOrder", Cancellation::into_command).needs(Permission::OrdersWrite).open_to(OpenTo::AlsoOrderToken).for_one_account()
+        step::<Cancellation>("/api/v2/orders/{order_no}/cancel", "cancelOrder", cancel).needs(Permission::OrdersWrite).open_to(OpenTo::AlsoOrderToken).for_one_account()
             .about("Cancels an order and releases its stock and money. Repeating this has no further effect."),
-        strict_step("/api/v2/orders/{order_no}/pay", "payOrder", Payment::into_command).needs(Permission::OrdersWrite).open_to(OpenTo::AlsoOrderToken).for_one_account()
+        strict_step::<Payment>("/api/v2/orders/{order_no}/pay", "payOrder", pay).needs(Permission::OrdersWrite).open_to(OpenTo::AlsoOrderToken).for_one_account()
             .about("Pays the amount that is due, or chooses cash on delivery."),
-        strict_step("/api/v2/orders/{order_no}/confirm-payment", "confirmPayment", PaymentConfirmation::into_command).needs(Permission::PaymentsConfirm)
+        strict_step::<PaymentConfirmation>("/api/v2/orders/{order_no}/confirm-payment", "confirmPayment", confirm_payment).needs(Permission::PaymentsConfirm)
             .about("Confirms that the amount that is due, or a part of it, has arrived in cash, by transfer or by a manual method."),
-        step("/api/v2/orders/{order_no}/confirm-refund", "confirmRefund", RefundConfirmation::into_command).needs(Permission::WalletsWrite)
+        step::<RefundConfirmation>("/api/v2/orders/{order_no}/confirm-refund", "confirmRefund", confirm_refund).needs(Permission::WalletsWrite)
             .about("Confirms that the cash or bank transfer of a cancelled order has been paid back."),
-        step("/api/v2/orders/{order_no}/ship", "shipOrder", Shipment::into_command).needs(Permission::ShipmentsWrite)
+        step::<Shipment>("/api/v2/orders/{order_no}/ship", "shipOrder", Command::ship).needs(Permission::ShipmentsWrite)
             .about("Marks an order as shipped. It must be paid, or to be paid on delivery."),
         staff_step("/api/v2/orders/{order_no}/deliver", "deliverOrder", StaffOrderAction::Deliver).needs(Permission::ShipmentsWrite)
             .about("Records that the carrier has delivered an order."),
-        step("/api/v2/orders/{order_no}/confirm-receipt", "confirmReceipt", |Nothing {}, order| {
-            Ok(Command::ConfirmReceipt { order })
-        }).needs(Permission::OrdersWrite).open_to(OpenTo::AlsoOrderToken).for_one_account()
-        .about("Confirms that a shipped order has arrived, and completes it."),
+        plain_step("/api/v2/orders/{order_no}/confirm-receipt", "confirmReceipt", |order| Command::ConfirmReceipt { order }).needs(Permission::OrdersWrite).open_to(OpenTo::AlsoOrderToken).for_one_account()
+            .about("Confirms that a shipped order has arrived, and completes it."),
         staff_step("/api/v2/orders/{order_no}/close", "closeOrder", StaffOrderAction::Close).needs(Permission::OrdersWrite)
             .about("Closes a completed order, or a shipped one whose cash on delivery will not arrive."),
-        step("/api/v2/orders/{order_no}/hold", "holdOrder", HoldReason::into_command).needs(Permission::OrdersWrite)
+        step::<HoldReason>("/api/v2/orders/{order_no}/hold", "holdOrder", hold).needs(Permission::OrdersWrite)
             .about("Blocks the shipment of an order. The reason becomes a staff note."),
         staff_step("/api/v2/orders/{order_no}/release", "releaseOrder", StaffOrderAction::Release).needs(Permission::OrdersWrite)
             .about("Allows the shipment of an order that is on hold."),
-        lenient_step("/api/v2/orders/{order_no}/address", "changeOrderAddress", AddressChange::into_command).needs(Permission::OrdersWrite).open_to(OpenTo::AlsoOrderToken)
+        lenient_step::<AddressChange>("/api/v2/orders/{order_no}/address", "changeOrderAddress", change_address).needs(Permission::OrdersWrite).open_to(OpenTo::AlsoOrderToken)
             .about("Replaces the address of an order before its shipment, if fee and tax stay the same or staff keep the price."),
-        lenient_step("/api/v2/orders/{order_no}/notes", "addOrderNote", NewStaffNote::into_command).needs(Permission::OrdersWrite)
+        lenient_step::<NewStaffNote>("/api/v2/orders/{order_no}/notes", "addOrderNote", staff_command).needs(Permission::OrdersWrite)
             .about("Adds a note that the buyer does not see."),
-        lenient_step("/api/v2/orders/{order_no}/tags", "setOrderTags", OrderTags::into_command).needs(Permission::OrdersWrite)
+        lenient_step::<OrderTags>("/api/v2/orders/{order_no}/tags", "setOrderTags", staff_command).needs(Permission::OrdersWrite)
             .about("Replaces the tags of an order. The buyer does not see them."),
     ]
 }
 
 /// An action of staff that has no parameters.
 fn staff_step(path: &'static str, operation: &'static str, action: StaffOrderAction) -> Endpoint {
-    step(path, operation, move |Nothing {}, order| Ok(staff_command(order, action.clone())))
+    plain_step(path, operation, move |order| staff_command(order, action.clone()))
+}
+
+/// A step that has no parameters.
+fn plain_step(
+    path: &'static str,
+    operation: &'static str,
+    command: impl Fn(OrderId) -> Command + Send + Sync + 'static,
+) -> Endpoint {
+    let handler = move |call: Call, order: OrderId, _: NoBody| submit(call, order, Ok(command(order)));
+    Endpoint::write(Method::POST, path, operation, handler)
 }
 
 /// A step whose body may be omitted.
-fn step<B: DeserializeOwned + JsonSchema + 'static>(
+fn step<B: ValidBody>(
     path: &'static str,
     operation: &'static str,
-    read: impl Fn(B, OrderId) -> ApiResult<Command> + Send + Sync + 'static,
+    command: fn(OrderId, B::Valid) -> Command,
 ) -> Endpoint {
-    let handler = move |call: Call, order: OrderId, given: OptionalBody<B>| submit(call, order, read(given.0, order));
+    let handler =
+        move |call: Call, order: OrderId, given: OptionalValid<B>| submit(call, order, Ok(command(order, given.0)));
     Endpoint::write(Method::POST, path, operation, handler)
 }
 
 /// A step for which a missing body is malformed JSON.
-fn strict_step<B: DeserializeOwned + JsonSchema + 'static>(
+fn strict_step<B: ValidBody>(
     path: &'static str,
     operation: &'static str,
-    read: fn(B, OrderId) -> ApiResult<Command>,
+    command: fn(OrderId, B::Valid) -> Command,
 ) -> Endpoint {
-    let handler = move |call: Call, order: OrderId, given: JsonBody<B>| submit(call, order, read(given.0, order));
+    let handler = move |call: Call, order: OrderId, given: Valid<B>| submit(call, order, Ok(command(order, given.0)));
     Endpoint::write(Method::POST, path, operation, handler)
 }
 
 /// A step that requires a body. A missing one counts as `{}`, so that the error names a field.
-fn lenient_step<B: DeserializeOwned + JsonSchema + 'static>(
+fn lenient_step<B: ValidBody>(
     path: &'static str,
     operation: &'static str,
-    read: fn(B, OrderId) -> ApiResult<Command>,
+    command: fn(OrderId, B::Valid) -> Command,
 ) -> Endpoint {
     Endpoint::write(Method::POST, path, operation, move |call: Call, order: OrderId, sent: SentBody<B>| {
-        submit(call, order, parse_or_empty(sent.bytes()).and_then(|given| read(given, order)))
+        submit(call, order, parse_or_empty(sent.bytes()).and_then(valid::<B>).map(|given| command(order, given)))
     })
 }
 

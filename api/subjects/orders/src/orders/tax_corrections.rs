@@ -2,8 +2,12 @@
 
 use agora_api_base::{
     access::auth::Access,
-    endpoint::{Call, Endpoint, OptionalBody, SentBody},
-    request::{check::Check, headers::Reading, inputs::GivenOrder},
+    endpoint::{Call, Endpoint, OptionalBody, Valid},
+    request::{
+        checked_body::{ValidFields, apply},
+        headers::Reading,
+        inputs::{GivenOrder, List},
+    },
     response::{
         money::MoneyView,
         problem::{ApiResult, Code, Problem},
@@ -69,12 +73,12 @@ struct TaxCorrectionBody {
     expected_difference_minor: Option<i64>,
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct TaxCorrectionBatch {
     /// The `order_no` of each order.
-    #[schemars(length(max = CORRECTED_ORDERS_MAX))]
-    order_nos: Vec<GivenOrder>,
+    order_nos: List<GivenOrder, CORRECTED_ORDERS_MAX>,
 }
 
 #[derive(Default, Serialize, JsonSchema)]
@@ -129,16 +133,13 @@ async fn correct(
 }
 
 /// A second correction changes nothing, so a repeated request needs no stored response.
-async fn correct_all(
-    call: Call,
-    sent: ApiResult<SentBody<TaxCorrectionBatch>>,
-) -> ApiResult<Json<TaxCorrectionResults>> {
+async fn correct_all(call: Call, given: ApiResult<Valid<TaxCorrectionBatch>>) -> ApiResult<Json<TaxCorrectionResults>> {
     call.key_hash()?;
-    let orders = sent?.parse()?.checked()?;
+    let Valid(batch) = given?;
 
     let mut results = TaxCorrectionResults::default();
     let mut index = 0;
-    for order in orders {
+    for order in batch.order_nos {
         match call.write_once(command(order, None, None)).await {
             Ok(written) => {
                 index = written.index;
@@ -149,15 +150,4 @@ async fn correct_all(
         }
     }
     Ok(Json::new(&results).written_at(index, false))
-}
-
-impl TaxCorrectionBatch {
-    fn checked(&self) -> ApiResult<Vec<OrderId>> {
-        let mut check = Check::default();
-        let mut orders = Vec::new();
-        for (at, number) in check.list("/order_nos", &self.order_nos, CORRECTED_ORDERS_MAX) {
-            orders.extend(check.read(format_args!("/order_nos/{at}"), number.clone()));
-        }
-        Ok(check.done(Some(orders))?)
-    }
 }

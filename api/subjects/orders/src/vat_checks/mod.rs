@@ -2,12 +2,17 @@
 
 pub mod follow_up;
 
+use std::fmt;
+
 use agora_actors::Consistency;
 use agora_api_base::{
     access::{auth::Access, identity, permissions::OpenTo},
     documents,
-    endpoint::{Call, Endpoint, JsonBody, NoBody, OptionalBody},
-    request::{check::Check, inputs::Label},
+    endpoint::{Call, Endpoint, NoBody, OptionalValid, Valid},
+    request::{
+        checked_body::{Check, Unchecked, ValidFields, apply},
+        inputs::Label,
+    },
     response::{
         problem::{ApiResult, Code, Problem},
         typed::Json,
@@ -65,6 +70,21 @@ struct VatQuestion {
     vat_id: String,
 }
 
+impl Unchecked for VatQuestion {
+    type Valid = String;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<String> {
+        let plain = vat_id(&self.vat_id);
+        check.require(
+            plain.is_some(),
+            format_args!("{at}/vat_id"),
+            "must be a VAT id with its country, such as DE123456789",
+        );
+        plain
+    }
+}
+
+#[apply(ValidFields)]
 #[derive(Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct OrderVatQuestion {
@@ -83,12 +103,7 @@ struct VatAnswer {
     holder: Option<String>,
 }
 
-async fn check_id(call: Call, JsonBody(given): JsonBody<VatQuestion>) -> ApiResult<Json<VatAnswer>> {
-    let mut check = Check::default();
-    let plain = vat_id(&given.vat_id);
-    check.require(plain.is_some(), "/vat_id", "must be a VAT id with its country, such as DE123456789");
-    let plain = check.done(plain)?;
-
+async fn check_id(call: Call, Valid(plain): Valid<VatQuestion>) -> ApiResult<Json<VatAnswer>> {
     let mut answer = VatAnswer::default();
     if let Some(id) = ForeignVatId::new(&call.api, &plain) {
         answer.result = Some(id.current(&call).await?.result);
@@ -99,11 +114,9 @@ async fn check_id(call: Call, JsonBody(given): JsonBody<VatQuestion>) -> ApiResu
 async fn check_order(
     call: Call,
     order: OrderId,
-    OptionalBody(given): OptionalBody<OrderVatQuestion>,
+    Valid(given): OptionalValid<OrderVatQuestion>,
 ) -> ApiResult<Json<VatAnswer>> {
-    let mut check = Check::default();
-    let confirmed_by_hand = check.read("/confirmed_by_hand", given.confirmed_by_hand);
-    let confirmed_by_hand = check.done(confirmed_by_hand)?;
+    let confirmed_by_hand = given.confirmed_by_hand;
     if confirmed_by_hand.is_some() && !call.may(Permission::PaymentsWrite) {
         return Err(Problem::new(Code::Forbidden, "a confirmation by hand needs the permission payments:write"));
     }
