@@ -3,10 +3,10 @@
 
 use agora_actors::Consistency;
 use agora_api_base::{
-    endpoint::{Call, Endpoint, SentBody},
+    endpoint::{Call, Endpoint, Valid},
     request::{
-        check::Check,
-        inputs::{FreeText, Label},
+        checked_body::{ValidFields, apply},
+        inputs::{FreeText, Label, Plain},
     },
     response::{
         money::GivenMoney,
@@ -35,32 +35,25 @@ pub fn endpoint() -> Endpoint {
         .about("Reports a refund from the dashboard or a step of a dispute, for the mock or, with `providers:write`, an app.")
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "MockReversal")]
 struct MockReversalBody {
     /// The provider's id, or any name. Reports with the same one are about the same reversal.
     provider_ref: Label<CODE_CHARS_MAX>,
-    status: ReversalStatus,
+    status: Plain<ReversalStatus>,
     /// Default: the whole payment.
     amount: Option<GivenMoney<1>>,
     reason: Option<FreeText>,
 }
 
-impl MockReversalBody {
-    fn into_report(self) -> ApiResult<ReversalReport> {
-        let mut check = Check::default();
-        let provider_ref = check.read("/provider_ref", self.provider_ref);
-        let amount = check.value("/amount", self.amount);
-        let reason = check.read("/reason", self.reason.unwrap_or_default());
-        let (provider_ref, reason) = check.done(provider_ref.zip(reason))?;
-        Ok(ReversalReport { reason, ..ReversalReport::new(provider_ref, self.status, amount) })
-    }
-}
-
-async fn reverse(call: Call, sent: ApiResult<SentBody<MockReversalBody>>) -> ApiResult<Json<ReversalView>> {
+async fn reverse(call: Call, given: ApiResult<Valid<MockReversalBody>>) -> ApiResult<Json<ReversalView>> {
     let payment = call.parsed("pay_no", Payment::KIND.name, parse_pay_no)?;
-    let report = sent?.parse()?.into_report()?;
+    let Valid(given) = given?;
+    let reason = given.reason.unwrap_or_default();
+    let report = ReversalReport { reason, ..ReversalReport::new(given.provider_ref, given.status, given.amount) };
+
     // The provider of a payment never changes.
     let view = call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?;
     let stored = StoredPayment::find(&view, payment)?;

@@ -15,9 +15,14 @@ use agora_actors::Consistency;
 use agora_api_base::{
     access::auth::Access,
     documents::{self, DocumentView, json_text, path_id},
-    endpoint::{Call, Endpoint, JsonBody, OptionalBody, SentBody},
+    endpoint::{Call, Endpoint, JsonBody, OptionalValid, SentBody, Valid},
     request::{
-        as_sent::SentRequest, body::parse_or_empty, check::Check, headers::Reading, inputs::FreeText, parameters,
+        as_sent::SentRequest,
+        body::parse_or_empty,
+        checked_body::{Check, CheckedRule, ValidFields, apply, valid},
+        headers::Reading,
+        inputs::FreeText,
+        parameters,
     },
     response::{
         page::PageView,
@@ -134,9 +139,9 @@ async fn read(call: Call) -> ApiResult<Json<ReconciliationView>> {
 async fn close(
     call: Call,
     id: DocumentId<Reconciliation>,
-    OptionalBody(SignOffBody { note }): OptionalBody<SignOffBody>,
+    Valid(given): OptionalValid<SignOffBody>,
 ) -> ApiResult<Json<ReconciliationView>> {
-    let action = ReconciliationAction::Close(sign_off(&call, note, false)?);
+    let action = ReconciliationAction::Close(SignOff { by: call.principal().public_name(), note: given.note });
     show_written(&call, &call.write(DocumentRequest::perform::<Reconciliation>(id.uid(), &action)).await?)
 }
 
@@ -169,9 +174,9 @@ async fn resolve(
 ) -> ApiResult<Json<DocumentView<Difference>>> {
     let id = id.uid();
     let difference = difference.uid();
-    let ResolutionBody { note, book } = parse_or_empty(sent.bytes())?;
-    let resolution = sign_off(&call, note, !book)?;
-    let request = if book {
+    let given = valid::<ResolutionBody>(parse_or_empty(sent.bytes())?)?;
+    let resolution = SignOff { by: call.principal().public_name(), note: given.note };
+    let request = if given.book {
         ReconciliationRequest::Book { id, difference, resolution }
     } else {
         ReconciliationRequest::Resolve { id, difference, resolution }
@@ -180,6 +185,7 @@ async fn resolve(
     documents::shown(&written)
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "DayClosing")]
@@ -189,6 +195,7 @@ struct SignOffBody {
     note: FreeText,
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "DifferenceResolution")]
@@ -202,13 +209,12 @@ struct ResolutionBody {
     book: bool,
 }
 
-fn sign_off(call: &Call, note: FreeText, needs_note: bool) -> ApiResult<SignOff> {
-    let mut check = Check::default();
-    if needs_note && note.0.trim().is_empty() {
-        check.wrong("/note", "REQUIRED", "must explain the difference");
+impl CheckedRule for ResolutionBody {
+    fn check_rules(&self, check: &mut Check) {
+        if !self.book && self.note.0.trim().is_empty() {
+            check.wrong("/note", "REQUIRED", "must explain the difference");
+        }
     }
-    let note = check.read("/note", note);
-    Ok(check.done(note.map(|note| SignOff { by: call.principal().public_name(), note }))?)
 }
 
 /// Returns the variant of an enum that has this name in JSON.

@@ -11,7 +11,7 @@ use agora_actors::{Consistency, Written};
 use agora_api_base::{
     access::{auth::Access, identity, permissions::OpenTo},
     documents::location,
-    endpoint::{Call, Endpoint, NoBody, OptionalBody, SentBody, written_document},
+    endpoint::{Call, Endpoint, NoBody, OptionalValid, Valid, written_document},
     request::parameters,
     response::{
         problem::{ApiResult, Problem},
@@ -24,7 +24,7 @@ use agora_domain::{
     Command,
     document::DocumentId,
     id::PrefixedId,
-    payments::{Refund, RefundRequest, RefundStatus},
+    payments::{ManualPayout, NewRefund, Refund, RefundRequest, RefundStatus},
     people::Permission,
 };
 use http::Method;
@@ -90,9 +90,9 @@ fn parameter(name: &str) -> Option<Value> {
     })
 }
 
-async fn create(call: Call, sent: ApiResult<SentBody<RefundBody>>) -> ApiResult<Created<RefundOrPreview<'static>>> {
+async fn create(call: Call, given: ApiResult<Valid<RefundBody>>) -> ApiResult<Created<RefundOrPreview<'static>>> {
     let is_dry_run = call.query()?.read("dry_run", "true or false", |text| text.parse().ok())? == Some(true);
-    let request = sent?.parse()?.into_request(call.principal().public_name())?;
+    let request = NewRefund { by: call.principal().public_name(), ..given?.0 };
     if is_dry_run {
         return preview::respond(&call, &request).await;
     }
@@ -116,10 +116,10 @@ async fn approve(call: Call, id: DocumentId<Refund>, _: NoBody) -> ApiResult<Jso
 async fn reject(
     call: Call,
     id: DocumentId<Refund>,
-    OptionalBody(given): OptionalBody<RefundRejection>,
+    Valid(given): OptionalValid<RefundRejection>,
 ) -> ApiResult<Json<RefundView>> {
     let refund = id.uid();
-    let reason = given.into_reason()?;
+    let reason = given.reason.unwrap_or_default();
     step(&call, RefundRequest::Reject { refund, by: call.principal().public_name(), reason }).await
 }
 
@@ -130,14 +130,18 @@ async fn retry(call: Call, id: DocumentId<Refund>, _: NoBody) -> ApiResult<Json<
 async fn confirm(
     call: Call,
     id: DocumentId<Refund>,
-    OptionalBody(given): OptionalBody<PayoutConfirmation>,
+    Valid(given): OptionalValid<PayoutConfirmation>,
 ) -> ApiResult<Json<RefundView>> {
     let refund = id.uid();
-    let (payout, paid) = given.into_payout()?;
+    let payout = ManualPayout {
+        refund_no: given.refund_no,
+        method: given.provider,
+        reference: given.reference.unwrap_or_default(),
+    };
 
     // A debt is set off when the refund is granted, so it cannot change before the write.
     let stored = identity::read(&call.api, Consistency::Linearizable, None).await?.content::<Refund>(refund)?;
-    let checked = stored.map_or(Ok(()), |stored| stored.check_paid_by_hand(payout.refund_no.as_deref(), paid));
+    let checked = stored.map_or(Ok(()), |stored| stored.check_paid_by_hand(payout.refund_no.as_deref(), given.amount));
     checked.map_err(|refusal| Box::new(Problem::from(&refusal)))?;
 
     step(&call, RefundRequest::Confirm { refund, payout: Box::new(payout) }).await

@@ -7,8 +7,13 @@ use agora_actors::Written;
 use agora_api_base::{
     access::auth::Access,
     documents::{self, DocumentView},
-    endpoint::{Call, Endpoint, OptionalBody, written_document},
-    request::{check::Check, headers::Reading, inputs::FreeText, parameters},
+    endpoint::{Call, Endpoint, OptionalValid, Valid, written_document},
+    request::{
+        checked_body::{ValidFields, apply},
+        headers::Reading,
+        inputs::FreeText,
+        parameters,
+    },
     response::{page::PageView, problem::ApiResult, typed::Json},
 };
 use agora_domain::{
@@ -94,6 +99,7 @@ async fn read(call: Call, id: DocumentId<Reversal>) -> ApiResult<Json<ReversalVi
     Ok(Json::new(&body).version(document.version).read(&view))
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "ReversalReview")]
@@ -104,11 +110,9 @@ struct ReviewBody {
 async fn review(
     call: Call,
     id: DocumentId<Reversal>,
-    OptionalBody(ReviewBody { note }): OptionalBody<ReviewBody>,
+    Valid(given): OptionalValid<ReviewBody>,
 ) -> ApiResult<Json<ReversalView>> {
-    let mut check = Check::default();
-    let note = check.read("/note", note.unwrap_or_default());
-    let review = SignOff { by: call.principal().public_name(), note: check.done(note)? };
+    let review = SignOff { by: call.principal().public_name(), note: given.note.unwrap_or_default() };
     let request = ReversalRequest::Review { reversal: id.uid(), review };
     show_reversal(&call.write(Command::Reversal(Box::new(request))).await?)
 }
