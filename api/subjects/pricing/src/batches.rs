@@ -3,9 +3,12 @@
 use agora_actors::ReadView;
 use agora_api_base::{
     documents::{self, DocumentView},
-    endpoint::{Call, Endpoint, JsonBody},
+    endpoint::{Call, Endpoint, Valid},
     forms::{Form, RuleReader, routes},
-    request::{check::Check, inputs::Ranged},
+    request::{
+        checked_body::{ValidFields, apply},
+        inputs::Ranged,
+    },
     response::{problem::ApiResult, typed::Json},
 };
 use agora_domain::{
@@ -84,6 +87,7 @@ fn new_seed(call: &Call) -> CodeSeed {
     CodeSeed(call.api.tokens.secret("coupon codes", call.api.new_trace()))
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct CouponPrint {
@@ -94,12 +98,9 @@ struct CouponPrint {
 async fn print(
     call: Call,
     id: DocumentId<CouponBatch>,
-    JsonBody(given): JsonBody<CouponPrint>,
+    Valid(given): Valid<CouponPrint>,
 ) -> ApiResult<Json<DocumentView<CouponBatch>>> {
-    let mut check = Check::default();
-    let count = check.read("/count", given.count);
-    let count = check.done(count)?;
-    let command = |seed| Command::Coupon(CouponRequest::Print { batch: id.uid(), count, seed });
+    let command = |seed| Command::Coupon(CouponRequest::Print { batch: id.uid(), count: given.count, seed });
     // A retry has another seed, so the fingerprint has none.
     let written = call.write_under(call.key(&command(CodeSeed::default()))?, command(new_seed(&call))).await?;
     documents::shown(&written)

@@ -1,12 +1,14 @@
 //! `/coupons`: claiming, listing and revoking individual coupons.
 
+use std::fmt;
+
 use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
     access::{auth::Access, permissions::OpenTo},
     documents::{self, DocumentView},
-    endpoint::{Call, Endpoint, JsonBody, OptionalBody},
+    endpoint::{Call, Endpoint, OptionalValid, Valid},
     request::{
-        check::Check,
+        checked_body::{Check, Unchecked, ValidFields, apply},
         headers::Reading,
         inputs::{FreeText, GivenId, Label},
         parameters,
@@ -85,6 +87,17 @@ struct CouponClaimBody {
     customer_id: Option<GivenId<AccountId>>,
 }
 
+impl Unchecked for CouponClaimBody {
+    type Valid = (String, Option<GivenId<AccountId>>);
+
+    /// Leaves the customer to [`customer_of`], which needs the caller.
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<Self::Valid> {
+        let code = check.label(format_args!("{at}/code"), &Coupon::normal_code(&self.code.0), CODE_CHARS_MAX)?;
+        Some((code, self.customer_id))
+    }
+}
+
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "CouponRevocation")]
@@ -123,12 +136,11 @@ fn find(call: &Call, rows: &ReadView) -> ApiResult<Document> {
     found.ok_or_else(|| Problem::not_found(Coupon::KIND.name, code))
 }
 
-async fn claim(call: Call, JsonBody(mut given): JsonBody<CouponClaimBody>) -> ApiResult<Created<DocumentView<Coupon>>> {
-    given.code.0 = Coupon::normal_code(&given.code.0);
-    let mut check = Check::default();
-    let code = check.read("/code", given.code);
-    let batch_code = check.done(code)?;
-    let customer = customer_of(&call, given.customer_id)?;
+async fn claim(
+    call: Call,
+    Valid((batch_code, customer_id)): Valid<CouponClaimBody>,
+) -> ApiResult<Created<DocumentView<Coupon>>> {
+    let customer = customer_of(&call, customer_id)?;
     call.check_guesses(std::slice::from_ref(&batch_code)).await?;
     let request = CouponRequest::Claim { batch_code, customer, is_by_staff: call.caller.account.is_none() };
     documents::shown(&call.write(Command::Coupon(request)).await?)
@@ -167,11 +179,9 @@ async fn read(call: Call) -> ApiResult<Json<DocumentView<Coupon>>> {
 
 async fn revoke(
     call: Call,
-    OptionalBody(given): OptionalBody<CouponRevocationBody>,
+    Valid(given): OptionalValid<CouponRevocationBody>,
 ) -> ApiResult<Json<DocumentView<Coupon>>> {
-    let mut check = Check::default();
-    let reason = check.read("/reason", given.reason.unwrap_or_default());
-    let reason = check.done(reason)?;
+    let reason = given.reason.unwrap_or_default();
     let coupon = find(&call, &call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?)?.id;
     documents::shown(&call.write(Command::Coupon(CouponRequest::Revoke { coupon, reason })).await?)
 }

@@ -11,8 +11,12 @@ use std::{cmp::Reverse, sync::Arc, time::Duration};
 use agora_api_base::{
     access::auth::Access,
     documents::path_id,
-    endpoint::{Call, Endpoint, NoBody, OptionalBody},
-    request::{check::Check, headers::Reading, inputs::Ranged},
+    endpoint::{Call, Endpoint, NoBody, OptionalValid, Valid},
+    request::{
+        checked_body::{ValidFields, apply},
+        headers::Reading,
+        inputs::Ranged,
+    },
     response::{
         problem::{ApiResult, Code, Problem},
         typed::{Accepted, Json},
@@ -67,6 +71,7 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
     ]
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewRehearsal {
@@ -114,13 +119,11 @@ fn choose_member(api: &ApiState) -> ApiResult<u64> {
     Ok(members.iter().filter(|member| member.role == Role::Follower).map(|member| member.id).min().unwrap_or(api.node))
 }
 
-async fn rehearse(call: Call, OptionalBody(given): OptionalBody<NewRehearsal>) -> ApiResult<Accepted<Rehearsal>> {
-    let mut check = Check::default();
-    let buyers = check.value("/buyers", given.buyers).unwrap_or(1_000);
-    let at_once = check.value("/at_once", given.at_once).unwrap_or(100).min(buyers);
-    let seconds = check.value("/seconds", given.seconds).unwrap_or(120);
-    let units = check.value("/units", given.units);
-    check.done(Some(()))?;
+async fn rehearse(call: Call, Valid(given): OptionalValid<NewRehearsal>) -> ApiResult<Accepted<Rehearsal>> {
+    let buyers = given.buyers.unwrap_or(1_000);
+    let at_once = given.at_once.unwrap_or(100).min(buyers);
+    let seconds = given.seconds.unwrap_or(120);
+    let units = given.units;
     let id = format!("rhs_{}", Uid(call.key_hash()?));
     let (flash_sale_id, sale, left) = find_sale(&call).await?;
     let request = RehearsalRequest { flash_sale_id, buyers, at_once, seconds, units };
