@@ -4,9 +4,9 @@ use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
     access::{auth::Access, identity, permissions::OpenTo},
     documents::{DocumentView, find, json_text, sorted_page_of},
-    endpoint::{Call, Endpoint, JsonBody, written_document},
+    endpoint::{Call, Endpoint, JsonBody, Valid, written_document},
     request::{
-        check::Check,
+        checked_body::{ValidFields, apply},
         fields::required,
         headers::{Reading, if_match},
         inputs::{GivenOrder, Label},
@@ -231,6 +231,7 @@ async fn put(call: Call, JsonBody(given): JsonBody<BillingBody>) -> ApiResult<Js
     .await
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(extend("required" = ["fapiao_no"]))]
@@ -239,13 +240,8 @@ struct FapiaoNumber {
     fapiao_no: Option<Label<CODE_CHARS_MAX>>,
 }
 
-async fn record(
-    call: Call,
-    JsonBody(FapiaoNumber { fapiao_no }): JsonBody<FapiaoNumber>,
-) -> ApiResult<Json<OrderBillingView>> {
-    let mut check = Check::default();
-    let number = check.read("/fapiao_no", fapiao_no);
-    let number = check.done(number)?;
+async fn record(call: Call, Valid(given): Valid<FapiaoNumber>) -> ApiResult<Json<OrderBillingView>> {
+    let number = given.fapiao_no;
     change(&call, json_text(&number), move |view, order, billing| {
         billing.record_fapiao(number, gross_minor(&view.charges(order)?)).map_err(|why| refused(&why))
     })
