@@ -183,13 +183,14 @@ async fn change(
 ) -> ApiResult<Json<DocumentView<App>>> {
     let mut check = Check::default();
     let mut changes = FieldChanges::default();
-    changes.read(&mut check, "name", given.name);
+    changes.read(&mut check, "", "name", given.name);
     changes.set("url", given.url.0.map(|url| checked_url(&call, &mut check, url)));
     changes.set("capabilities", given.capabilities.0.map(|list| checked_capabilities(&mut check, list)));
     changes.set("carriers", given.carriers.0.map(|list| checked_carriers(&mut check, list)));
     changes.set("status", given.status.0);
+    let changes = changes.not_empty(&mut check, "");
 
-    let request = DocumentRequest::patch::<App>(id.uid(), &changes.done(check)?);
+    let request = DocumentRequest::patch::<App>(id.uid(), &check.done(changes)?);
     documents::shown(&documents::write_expected(&call, None, request, Some(&expected)).await?)
 }
 
