@@ -4,10 +4,10 @@ use agora_actors::Consistency;
 use agora_api_base::{
     access::auth::Access,
     documents::write_expected,
-    endpoint::{Call, Endpoint, JsonBody, written_document},
+    endpoint::{Call, Endpoint, Valid, written_document},
     kinds::SkuCost,
     request::{
-        check::Check,
+        checked_body::{ValidFields, apply},
         fields::required,
         headers::{Expected, Reading},
     },
@@ -33,6 +33,7 @@ pub fn endpoints() -> Vec<Endpoint> {
     ]
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(extend("required" = ["unit_cost"]))]
@@ -51,14 +52,10 @@ async fn read(call: Call) -> ApiResult<Json<SkuDocumentView<SkuCost>>> {
 async fn put(
     call: Call,
     expected: Expected,
-    JsonBody(given): JsonBody<NewSkuCost>,
+    Valid(given): Valid<NewSkuCost>,
 ) -> ApiResult<Json<SkuDocumentView<SkuCost>>> {
-    let mut check = Check::default();
-    let unit_cost = check.read("/unit_cost", given.unit_cost);
-    let unit_cost = check.done(unit_cost)?;
-
     let sku_id = existing_sku(&call, &call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?)?;
-    let cost = SkuCost { sku_id, unit_cost };
+    let cost = SkuCost { sku_id, unit_cost: given.unit_cost };
     let request = DocumentRequest::put(SkuCost::id_of(sku_id), &cost);
     let written = write_expected(&call, None, request, Some(&expected)).await?;
     Ok(show(Some(written_document(&written)?), cost)?.written(&written))

@@ -3,10 +3,10 @@
 use agora_api_base::{
     access::auth::Access,
     documents::{self, DocumentView, sorted_page_of},
-    endpoint::{Call, Endpoint, JsonBody, NoBody, OptionalBody},
+    endpoint::{Call, Endpoint, NoBody, OptionalValid, Valid},
     prometheus::MetricsPage,
     request::{
-        check::Check,
+        checked_body::{ValidFields, apply},
         inputs::{GivenId, Label, Ranged},
         parameters,
     },
@@ -83,6 +83,7 @@ fn parameter(name: &str) -> Option<Value> {
     })
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "NewReservation")]
@@ -98,6 +99,7 @@ struct ReservationBody {
     location_id: Option<GivenId<LocationId>>,
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct ReservationExtension {
@@ -106,31 +108,25 @@ struct ReservationExtension {
     ttl_s: Option<Ranged<u32, 1, TTL_S_MAX>>,
 }
 
-async fn create(
-    call: Call,
-    JsonBody(given): JsonBody<ReservationBody>,
-) -> ApiResult<Created<DocumentView<Reservation>>> {
-    let mut check = Check::default();
+async fn create(call: Call, Valid(given): Valid<ReservationBody>) -> ApiResult<Created<DocumentView<Reservation>>> {
     let new = NewReservation {
-        owner: check.value("/owner", given.owner),
+        owner: given.owner,
         supersede_own: given.supersede_own.unwrap_or(true),
-        lines: check.value("/lines", given.lines),
-        location: check.value("/location_id", given.location_id),
-        ttl_s: check.value("/ttl_s", given.ttl_s).unwrap_or(TTL_S_DEFAULT),
+        lines: given.lines,
+        location: given.location_id,
+        ttl_s: given.ttl_s.unwrap_or(TTL_S_DEFAULT),
     };
-    let written =
-        call.write(Command::Reservation(ReservationRequest::Create(Box::new(check.done(Some(new))?)))).await?;
+    let written = call.write(Command::Reservation(ReservationRequest::Create(Box::new(new)))).await?;
     documents::created(&written, PATH)
 }
 
 async fn extend(
     call: Call,
     id: DocumentId<Reservation>,
-    OptionalBody(given): OptionalBody<ReservationExtension>,
+    Valid(given): OptionalValid<ReservationExtension>,
 ) -> ApiResult<Json<DocumentView<Reservation>>> {
-    let mut check = Check::default();
-    let ttl_s = check.value("/ttl_s", given.ttl_s).unwrap_or(TTL_S_DEFAULT);
-    step(&call, check.done(Some(ReservationRequest::Extend { reservation: id.uid(), ttl_s }))?).await
+    let ttl_s = given.ttl_s.unwrap_or(TTL_S_DEFAULT);
+    step(&call, ReservationRequest::Extend { reservation: id.uid(), ttl_s }).await
 }
 
 async fn commit(call: Call, id: DocumentId<Reservation>, _: NoBody) -> ApiResult<Json<DocumentView<Reservation>>> {

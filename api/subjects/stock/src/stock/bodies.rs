@@ -8,6 +8,7 @@ use std::fmt;
 use agora_api_base::{
     request::{
         check::{Check, check_not_zero},
+        checked_body::{Checked, ValidFields, apply},
         fields::Whole,
         inputs::{FreeText, GivenId, Ranged, Unchecked},
     },
@@ -24,6 +25,7 @@ use serde::Deserialize;
 
 const UNITS_MAX: i64 = ON_HAND_UNITS_MAX.cast_signed();
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct StockAdjustment {
@@ -32,11 +34,12 @@ pub struct StockAdjustment {
     location_id: Option<GivenId<LocationId>>,
     /// Units to add or, if negative, unreserved units to remove. Must not be zero.
     #[schemars(range(min = -UNITS_MAX, max = UNITS_MAX))]
-    delta: Whole,
+    delta: UnitsDelta,
     /// Is recorded in the movement.
     reason: Option<FreeText>,
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct StockReceipt {
@@ -49,6 +52,7 @@ pub struct StockReceipt {
 }
 
 /// A count needs `expected_quantity` or `expected_version`.
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "StockCount")]
@@ -66,6 +70,7 @@ pub struct CountedUnits {
     reason: MovementReason,
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct DamagedUnits {
@@ -77,69 +82,57 @@ pub struct DamagedUnits {
     reason: MovementReason,
 }
 
-impl StockAdjustment {
-    /// # Errors
-    /// 400 with all errors of the body.
-    pub fn into_command(self, actor: String) -> ApiResult<Command> {
-        let mut check = Check::default();
-        let sku = check.read("/sku_id", self.sku_id);
-        let location = check.value("/location_id", self.location_id);
-        let delta = check_not_zero(&mut check, format_args!("/delta"), self.delta, UNITS_MAX);
-        let reason = check.value("/reason", self.reason.unwrap_or_default());
-        let (sku, delta) = check.done(sku.zip(delta))?;
-        let Some(location) = location else { return Ok(Command::AdjustStock { sku, delta, reason }) };
-        let lines = vec![(sku, delta)];
-        Ok(Command::Stock(Box::new(StockRequest::Move { kind: MoveKind::Adjusted, location, lines, reason, actor })))
-    }
+pub fn adjust_command(given: Checked<StockAdjustment>, actor: String) -> Command {
+    let reason = given.reason.unwrap_or_default();
+    let Some(location) = given.location_id else {
+        return Command::AdjustStock { sku: given.sku_id, delta: given.delta, reason };
+    };
+    let lines = vec![(given.sku_id, given.delta)];
+    Command::Stock(Box::new(StockRequest::Move { kind: MoveKind::Adjusted, location, lines, reason, actor }))
 }
 
-impl StockReceipt {
-    /// # Errors
-    /// 400 with all errors of the body.
-    pub fn into_command(self, actor: String) -> ApiResult<Command> {
-        let mut check = Check::default();
-        let lines = check.read("/lines", self.lines);
-        let location = check.value("/location_id", self.location_id);
-        let reason = check.value("/reason", self.reason.unwrap_or_default());
-        let lines = check.done(lines)?;
-        let Some(location) = location else { return Ok(Command::ReceiveStock { lines, reason }) };
-        let lines = lines.into_iter().map(|(sku, quantity)| (sku, quantity.into())).collect();
-        Ok(Command::Stock(Box::new(StockRequest::Move { kind: MoveKind::Received, location, lines, reason, actor })))
-    }
+pub fn receive_command(given: Checked<StockReceipt>, actor: String) -> Command {
+    let reason = given.reason.unwrap_or_default();
+    let Some(location) = given.location_id else { return Command::ReceiveStock { lines: given.lines, reason } };
+    let lines = given.lines.into_iter().map(|(sku, quantity)| (sku, quantity.into())).collect();
+    Command::Stock(Box::new(StockRequest::Move { kind: MoveKind::Received, location, lines, reason, actor }))
 }
 
-impl CountedUnits {
-    /// # Errors
-    /// 400 with all errors of the body, 428 if it expects nothing.
-    pub fn into_command(self, actor: String) -> ApiResult<Command> {
-        let mut check = Check::default();
-        let sku = check.read("/sku_id", self.sku_id);
-        let location = check.value("/location_id", self.location_id).unwrap_or_default();
-        let quantity = check.read("/quantity", self.quantity);
-        let expected_quantity = check.value("/expected_quantity", self.expected_quantity);
-        let expected_version = check.value("/expected_version", self.expected_version);
-        let reason = check.value("/reason", self.reason);
-        let (sku, quantity) = check.done(sku.zip(quantity))?;
-        if expected_quantity.is_none() && expected_version.is_none() {
-            let detail = "send the on_hand that the location had before the count as expected_quantity";
-            return Err(Problem::new(Code::PreconditionRequired, detail));
-        }
-        let count = StockCount { location, quantity, expected_quantity, expected_version, reason, actor };
-        Ok(Command::Stock(Box::new(StockRequest::Count { sku, count })))
+/// # Errors
+/// 428 if the count expects nothing.
+pub fn count_command(given: Checked<CountedUnits>, actor: String) -> ApiResult<Command> {
+    if given.expected_quantity.is_none() && given.expected_version.is_none() {
+        let detail = "send the on_hand that the location had before the count as expected_quantity";
+        return Err(Problem::new(Code::PreconditionRequired, detail));
     }
+
+    let count = StockCount {
+        location: given.location_id.unwrap_or_default(),
+        quantity: given.quantity,
+        expected_quantity: given.expected_quantity,
+        expected_version: given.expected_version,
+        reason: given.reason,
+        actor,
+    };
+    Ok(Command::Stock(Box::new(StockRequest::Count { sku: given.sku_id, count })))
 }
 
-impl DamagedUnits {
-    /// # Errors
-    /// 400 with all errors of the body.
-    pub fn into_command(self, kind: MoveKind, actor: String) -> ApiResult<Command> {
-        let mut check = Check::default();
-        let sku = check.read("/sku_id", self.sku_id);
-        let location = check.value("/location_id", self.location_id).unwrap_or_default();
-        let quantity = check.read("/quantity", self.quantity);
-        let reason = check.value("/reason", self.reason);
-        let line = check.done(sku.zip(quantity))?;
-        Ok(Command::Stock(Box::new(StockRequest::Move { kind, location, lines: vec![line], reason, actor })))
+pub fn damage_command(given: Checked<DamagedUnits>, kind: MoveKind, actor: String) -> Command {
+    let location = given.location_id.unwrap_or_default();
+    let lines = vec![(given.sku_id, given.quantity)];
+    Command::Stock(Box::new(StockRequest::Move { kind, location, lines, reason: given.reason, actor }))
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline)]
+struct UnitsDelta(Whole);
+
+impl Unchecked for UnitsDelta {
+    type Valid = i64;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<i64> {
+        check_not_zero(check, at, self.0, UNITS_MAX)
     }
 }
 

@@ -4,10 +4,10 @@ use std::cmp::Reverse;
 
 use agora_api_base::{
     access::auth::Access,
-    documents::{self, FieldChanges},
+    documents::{self},
     endpoint::{Call, Endpoint},
     request::{
-        check::Check,
+        checked_body::{Checked, Patch, ValidFields, apply},
         headers::Reading,
         inputs::{FreeText, Label, Omittable, UpperCode},
     },
@@ -30,7 +30,7 @@ const ONE: &str = "/api/v2/locations/{location_id}";
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        documents::create(PATH, "createLocation", NewLocation::into_body)
+        documents::create::<Location, NewLocation>(PATH, "createLocation", new_location)
             .needs(Permission::StockWrite)
             .about("Creates a location. No other location may have the same code."),
         documents::list::<Location>(PATH, "listLocations", |_| Ok(ListKey::ALL))
@@ -38,7 +38,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Lists all but the default location, oldest first.")
             .reads(&["limit", "cursor"]),
         documents::read::<Location>(ONE, "getLocation").needs(Permission::StockRead).about("Returns a location."),
-        documents::patch::<Location, _>(ONE, "changeLocation", LocationPatch::into_changes)
+        documents::patch::<Location, LocationPatch>(ONE, "changeLocation")
             .needs(Permission::StockWrite)
             .about("Changes a location, if `If-Match` names its version."),
         documents::delete::<Location>(ONE, "deleteLocation")
@@ -50,6 +50,7 @@ pub fn endpoints() -> Vec<Endpoint> {
     ]
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewLocation {
@@ -61,6 +62,7 @@ struct NewLocation {
     place: Option<NewLocationPlace>,
 }
 
+#[apply(Patch)]
 #[derive(Default, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 #[schemars(extend("minProperties" = 1))]
@@ -72,34 +74,13 @@ struct LocationPatch {
     place: Omittable<Option<NewLocationPlace>>,
 }
 
-impl NewLocation {
-    /// # Errors
-    /// 400 with all errors of the body.
-    fn into_body(self) -> ApiResult<Location> {
-        let mut check = Check::default();
-        let location = Location {
-            code: check.value("/code", self.code),
-            name: check.value("/name", self.name),
-            address: check.value("/address", self.address).unwrap_or_default(),
-            priority: check.value("/priority", self.priority).unwrap_or(0),
-            place: check.value("/place", self.place),
-        };
-        Ok(check.done(Some(location))?)
-    }
-}
-
-impl LocationPatch {
-    /// # Errors
-    /// 400 with all errors of the body.
-    fn into_changes(self) -> ApiResult<FieldChanges> {
-        let mut check = Check::default();
-        let mut changes = FieldChanges::default();
-        changes.read(&mut check, "code", self.code);
-        changes.read(&mut check, "name", self.name);
-        changes.read(&mut check, "address", self.address);
-        changes.read(&mut check, "priority", self.priority);
-        changes.read(&mut check, "place", self.place);
-        changes.done(check)
+fn new_location(given: Checked<NewLocation>) -> Location {
+    Location {
+        code: given.code,
+        name: given.name,
+        address: given.address.unwrap_or_default(),
+        priority: given.priority.unwrap_or(0),
+        place: given.place,
     }
 }
 

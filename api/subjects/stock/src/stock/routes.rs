@@ -3,7 +3,7 @@
 use agora_actors::read::ShopPast;
 use agora_api_base::{
     access::auth::Access,
-    endpoint::{Call, Endpoint, JsonBody, odd_answer},
+    endpoint::{Call, Endpoint, Valid, odd_answer},
     request::{
         as_of::not_yet,
         headers::{self, Reading},
@@ -18,7 +18,10 @@ use http::Method;
 use serde_json::{Value, json};
 
 use super::{
-    bodies::{CountedUnits, DamagedUnits, StockAdjustment, StockReceipt},
+    bodies::{
+        CountedUnits, DamagedUnits, StockAdjustment, StockReceipt, adjust_command, count_command, damage_command,
+        receive_command,
+    },
     views::{ReceiptView, StockView},
 };
 
@@ -70,17 +73,17 @@ fn read_past(call: &Call, past: &mut ShopPast<'_>) -> ApiResult<Value> {
     Ok(json!(StockView::of_totals(stock.level, stock.locations.as_ref(), sku.index.min(past.index()))))
 }
 
-async fn adjust(call: Call, JsonBody(given): JsonBody<StockAdjustment>) -> ApiResult<Json<StockView>> {
-    change_one(&call, given.into_command(call.principal().public_name())?).await
+async fn adjust(call: Call, Valid(given): Valid<StockAdjustment>) -> ApiResult<Json<StockView>> {
+    change_one(&call, adjust_command(given, call.principal().public_name())).await
 }
 
-async fn count(call: Call, JsonBody(given): JsonBody<CountedUnits>) -> ApiResult<Json<StockView>> {
-    change_one(&call, given.into_command(call.principal().public_name())?).await
+async fn count(call: Call, Valid(given): Valid<CountedUnits>) -> ApiResult<Json<StockView>> {
+    change_one(&call, count_command(given, call.principal().public_name())?).await
 }
 
 fn move_damaged(path: &'static str, operation: &'static str, kind: MoveKind) -> Endpoint {
-    let handler = move |call: Call, JsonBody(given): JsonBody<DamagedUnits>| async move {
-        change_one(&call, given.into_command(kind, call.principal().public_name())?).await
+    let handler = move |call: Call, Valid(given): Valid<DamagedUnits>| async move {
+        change_one(&call, damage_command(given, kind, call.principal().public_name())).await
     };
     Endpoint::write(Method::POST, path, operation, handler)
 }
@@ -97,8 +100,8 @@ async fn change_one(call: &Call, command: Command) -> ApiResult<Json<StockView>>
     Ok(reply.written(&written))
 }
 
-async fn receive(call: Call, JsonBody(given): JsonBody<StockReceipt>) -> ApiResult<Json<ReceiptView<'static>>> {
-    let written = call.write(given.into_command(call.principal().public_name())?).await?;
+async fn receive(call: Call, Valid(given): Valid<StockReceipt>) -> ApiResult<Json<ReceiptView<'static>>> {
+    let written = call.write(receive_command(given, call.principal().public_name())).await?;
     let views = StockView::of_answer(&written.answer, written.index).ok_or_else(|| odd_answer(&written))?;
     let receipt = match views.as_slice() {
         lines @ [stock] => ReceiptView::Single { stock, lines },

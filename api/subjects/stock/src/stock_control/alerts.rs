@@ -2,9 +2,12 @@
 
 use agora_api_base::{
     access::auth::Access,
-    documents::{self, DocumentView, FieldChanges, only_document},
+    documents::{self, DocumentView, only_document},
     endpoint::{Call, Endpoint, NoBody},
-    request::{check::Check, inputs::Omittable},
+    request::{
+        checked_body::{Patch, apply},
+        inputs::Omittable,
+    },
     response::{
         page::PageView,
         problem::ApiResult,
@@ -50,7 +53,7 @@ pub fn endpoints() -> Vec<Endpoint> {
         only_document::read::<AlertSettings>(SETTINGS, "getAlertSettings")
             .needs(Permission::StockRead)
             .about("Returns the shop's threshold for stock alerts."),
-        only_document::patch::<AlertSettings, _>(SETTINGS, "changeAlertSettings", AlertSettingsPatch::into_changes)
+        only_document::patch::<AlertSettings, AlertSettingsPatch>(SETTINGS, "changeAlertSettings")
             .needs(Permission::StockWrite)
             .about("Sets the shop's threshold for stock alerts. `null` removes it."),
     ]
@@ -79,19 +82,10 @@ async fn acknowledge(call: Call, id: DocumentId<StockAlert>, _: NoBody) -> ApiRe
     documents::shown(&call.write(DocumentRequest::perform::<StockAlert>(id.uid(), &action)).await?)
 }
 
+#[apply(Patch)]
 #[derive(Default, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 struct AlertSettingsPatch {
     low_threshold: Omittable<Option<GivenUnits>>,
     hysteresis: Omittable<GivenUnits>,
-}
-
-impl AlertSettingsPatch {
-    fn into_changes(self) -> ApiResult<FieldChanges> {
-        let mut check = Check::default();
-        let mut changes = FieldChanges::default();
-        changes.read(&mut check, "low_threshold", self.low_threshold);
-        changes.read(&mut check, "hysteresis", self.hysteresis);
-        changes.done(check)
-    }
 }

@@ -4,8 +4,12 @@ use agora_actors::Consistency;
 use agora_api_base::{
     access::auth::Access,
     documents::{self, DocumentView, path_id},
-    endpoint::{Call, Endpoint, JsonBody, NoBody},
-    request::{check::Check, inputs::FreeText},
+    endpoint::{Call, Endpoint, NoBody, Valid},
+    request::{
+        check::Check,
+        checked_body::{CheckedRule, ValidFields, apply},
+        inputs::FreeText,
+    },
     response::{
         page::PageView,
         problem::ApiResult,
@@ -70,6 +74,7 @@ async fn list(call: Call) -> ApiResult<Json<PageView<DocumentView<StockCheck>>>>
     .await
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewStockRepair {
@@ -78,16 +83,16 @@ struct NewStockRepair {
     note: FreeText,
 }
 
-async fn request_repair(
-    call: Call,
-    JsonBody(given): JsonBody<NewStockRepair>,
-) -> ApiResult<Json<DocumentView<StockCheck>>> {
-    let mut check = Check::default();
-    if given.note.0.trim().is_empty() {
-        check.wrong("/note", "REQUIRED", "must explain the difference");
+impl CheckedRule for NewStockRepair {
+    fn check_rules(&self, check: &mut Check) {
+        if self.note.0.trim().is_empty() {
+            check.wrong("/note", "REQUIRED", "must explain the difference");
+        }
     }
-    let note = check.read("/note", given.note);
-    let action = CheckAction::RequestRepair { by: call.principal().public_name(), note: check.done(note)? };
+}
+
+async fn request_repair(call: Call, Valid(given): Valid<NewStockRepair>) -> ApiResult<Json<DocumentView<StockCheck>>> {
+    let action = CheckAction::RequestRepair { by: call.principal().public_name(), note: given.note };
     let id = path_id::<StockCheck>(&call)?;
     documents::shown(&call.write(DocumentRequest::perform::<StockCheck>(id.uid(), &action)).await?)
 }

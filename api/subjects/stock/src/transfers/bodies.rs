@@ -1,11 +1,13 @@
 //! Bodies of the requests for transfers.
 
+use std::fmt;
+
 use agora_api_base::{
     request::{
         check::Check,
-        inputs::{FreeText, GivenId, GivenTime, Label, Ranged},
+        checked_body::{Checked, CheckedRule, ValidFields, apply, valid},
+        inputs::{FreeText, GivenId, GivenTime, Label, Ranged, Unchecked},
     },
-    response::problem::ApiResult,
     shared::items::GivenItems,
 };
 use agora_domain::{
@@ -21,6 +23,7 @@ use serde::Deserialize;
 use super::advice::AdvisedTransfer;
 use crate::GivenUnits;
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "NewTransfer")]
@@ -36,45 +39,38 @@ pub struct TransferBody {
     advised_at_index: Option<Ranged<u64, 1, { i64::MAX }>>,
 }
 
-impl TransferBody {
-    pub fn into_request(self, by: String) -> ApiResult<(NewTransfer, Option<AdvisedTransfer>)> {
-        let mut check = Check::default();
-        let from = check.value("/from_location_id", self.from_location_id);
-        let to = check.read("/to_location_id", self.to_location_id);
-        if to.is_some() && to == from {
-            check.wrong("/to_location_id", "INVALID", "must be another location than the source");
-        }
-        let has_several_lines = self.lines.0.len() > 1;
-        let lines = check.read("/lines", self.lines);
-        let reference = check.value("/reference", self.reference);
-        let note = check.value("/note", self.note.unwrap_or_default());
-        let expected_at = check.value("/expected_at", self.expected_at);
-        let index = check.value("/advised_at_index", self.advised_at_index);
-        if index.is_some() && has_several_lines {
-            check.wrong("/lines", "INVALID", "must have one line with advised_at_index");
-        }
-        let (to, lines) = check.done(to.zip(lines))?;
-        let new = NewTransfer { from, to, lines, reference: reference.unwrap_or_default(), note, expected_at, by };
-        let advice = index.zip(new.lines.first().copied());
-        Ok((new, advice.map(|(index, (sku, _))| AdvisedTransfer { sku, from, to, index })))
+impl CheckedRule for TransferBody {
+    fn check_rules(&self, check: &mut Check) {
+        let from = valid(self.from_location_id.clone()).ok().flatten();
+        let is_same_place = valid(self.to_location_id.clone()).is_ok_and(|to| Some(to) == from);
+        check.require(!is_same_place, "/to_location_id", "must be another location than the source");
+
+        let is_advised = self.advised_at_index.is_some_and(|index| valid(index).is_ok());
+        check.require(!is_advised || self.lines.0.len() <= 1, "/lines", "must have one line with advised_at_index");
     }
 }
 
+pub fn new_transfer(given: Checked<TransferBody>, by: String) -> (NewTransfer, Option<AdvisedTransfer>) {
+    let new = NewTransfer {
+        from: given.from_location_id,
+        to: given.to_location_id,
+        lines: given.lines,
+        reference: given.reference.unwrap_or_default(),
+        note: given.note.unwrap_or_default(),
+        expected_at: given.expected_at,
+        by,
+    };
+    let advised = given.advised_at_index.zip(new.lines.first().copied());
+    let advice = advised.map(|(index, (sku, _))| AdvisedTransfer { sku, from: new.from, to: new.to, index });
+    (new, advice)
+}
+
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TransferDispatch {
     /// Only these units leave, and the rest is cancelled. Default: all.
-    lines: Option<GivenItems>,
-}
-
-impl TransferDispatch {
-    pub fn into_step(self) -> ApiResult<TransferStep> {
-        let mut check = Check::default();
-        let lines = check.value("/lines", self.lines);
-        Ok(check.done(Some(TransferStep::Ship(
-            lines.map(|lines| lines.into_iter().map(TransferredUnits::good).collect()),
-        )))?)
-    }
+    pub lines: Option<GivenItems>,
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -87,6 +83,7 @@ pub struct TransferReceipt {
     expected_version: Option<Ranged<u64, 1, { i64::MAX }>>,
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct ArrivedLine {
@@ -97,39 +94,37 @@ struct ArrivedLine {
     lost: Option<GivenUnits>,
 }
 
-impl TransferReceipt {
-    /// Returns the step, and the version of the transfer that the client has seen.
-    pub fn into_step(self) -> ApiResult<(TransferStep, Option<u64>)> {
-        let mut check = Check::default();
-        let version = check.value("/expected_version", self.expected_version);
-        let lines = self.lines.map(|lines| arrived_units(&mut check, lines));
-        Ok(check.done(Some((TransferStep::Receive(lines), version)))?)
+impl Unchecked for TransferReceipt {
+    /// The step, and the version of the transfer that the client has seen.
+    type Valid = (TransferStep, Option<u64>);
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<Self::Valid> {
+        let version = check.value(format_args!("{at}/expected_version"), self.expected_version);
+        let lines = self.lines.map(|lines| arrived_units(check, format_args!("{at}/lines"), lines));
+        Some((TransferStep::Receive(lines), version))
     }
 }
 
 /// Returns the valid lines.
-fn arrived_units(check: &mut Check, lines: Vec<ArrivedLine>) -> Vec<TransferredUnits> {
+fn arrived_units(check: &mut Check, at: fmt::Arguments<'_>, lines: Vec<ArrivedLine>) -> Vec<TransferredUnits> {
     let count = lines.len();
     if count > LINES_MAX {
         let message = ErrorText::new("must have at most {max} lines, has {count}");
-        check.wrong("/lines", "TOO_MANY", message.with("max", LINES_MAX).with("count", count));
+        check.wrong(at, "TOO_MANY", message.with("max", LINES_MAX).with("count", count));
         return Vec::new();
     }
     let read = |(row, line): (usize, ArrivedLine)| {
-        let sku = check.read(format_args!("/lines/{row}/sku_id"), line.sku_id);
-        let mut units = |name: &str, given: Option<GivenUnits>| {
-            check.value(format_args!("/lines/{row}/{name}"), given).unwrap_or(0)
-        };
+        let line = check.read(format_args!("{at}/{row}"), line)?;
         Some(TransferredUnits {
-            good: units("quantity", line.quantity),
-            damaged: units("damaged", line.damaged),
-            lost: units("lost", line.lost),
-            sku: sku?,
+            sku: line.sku_id,
+            good: line.quantity.unwrap_or(0),
+            damaged: line.damaged.unwrap_or(0),
+            lost: line.lost.unwrap_or(0),
         })
     };
     let units: Vec<TransferredUnits> = lines.into_iter().enumerate().filter_map(read).collect();
     if !check.has_errors() && units.iter().all(|units| units.total() == 0) {
-        check.wrong("/lines", "REQUIRED", "must have at least one unit");
+        check.wrong(at, "REQUIRED", "must have at least one unit");
     }
     units
 }

@@ -7,7 +7,7 @@ use agora_actors::{Consistency, Written};
 use agora_api_base::{
     access::auth::Access,
     documents::{self, DocumentView, path_id, sorted_page_of},
-    endpoint::{Call, Endpoint, JsonBody, NoBody, OptionalBody, written_document},
+    endpoint::{Call, Endpoint, NoBody, OptionalValid, Valid, written_document},
     request::{headers::Reading, parameters},
     response::{
         page::PageView,
@@ -21,14 +21,14 @@ use agora_domain::{
     document::{DocumentId, ListKey},
     id::PrefixedId,
     people::Permission,
-    stock::{Transfer, TransferCommand, TransferStatus, TransferStep},
+    stock::{Transfer, TransferCommand, TransferStatus, TransferStep, TransferredUnits},
 };
 use http::Method;
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::Value;
 
-use self::bodies::{TransferBody, TransferDispatch, TransferReceipt};
+use self::bodies::{TransferBody, TransferDispatch, TransferReceipt, new_transfer};
 
 const PATH: &str = "/api/v2/stock/transfers";
 
@@ -88,8 +88,8 @@ impl TransferView {
     }
 }
 
-async fn create(call: Call, JsonBody(given): JsonBody<TransferBody>) -> ApiResult<Created<TransferView>> {
-    let (new, advice) = given.into_request(call.principal().public_name())?;
+async fn create(call: Call, Valid(given): Valid<TransferBody>) -> ApiResult<Created<TransferView>> {
+    let (new, advice) = new_transfer(given, call.principal().public_name());
     let command = Command::Transfer(TransferCommand::Create(Box::new(new)));
     let mut key = call.key(&command)?;
     if let Some(advice) = advice {
@@ -107,12 +107,12 @@ async fn create(call: Call, JsonBody(given): JsonBody<TransferBody>) -> ApiResul
     Ok(show_written(&written)?.at(documents::location::<Transfer>(&written, PATH)?))
 }
 
-async fn ship(call: Call, OptionalBody(given): OptionalBody<TransferDispatch>) -> ApiResult<Json<TransferView>> {
-    take_step(&call, given.into_step()?, None).await
+async fn ship(call: Call, Valid(given): OptionalValid<TransferDispatch>) -> ApiResult<Json<TransferView>> {
+    let units = given.lines.map(|lines| lines.into_iter().map(TransferredUnits::good).collect());
+    take_step(&call, TransferStep::Ship(units), None).await
 }
 
-async fn receive(call: Call, OptionalBody(given): OptionalBody<TransferReceipt>) -> ApiResult<Json<TransferView>> {
-    let (step, version) = given.into_step()?;
+async fn receive(call: Call, Valid((step, version)): OptionalValid<TransferReceipt>) -> ApiResult<Json<TransferView>> {
     take_step(&call, step, version).await
 }
 
