@@ -1,6 +1,6 @@
 //! `/categories`: the tree of product categories.
 
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, fmt};
 
 use agora_actors::{
     ReadView,
@@ -8,14 +8,15 @@ use agora_actors::{
 };
 use agora_api_base::{
     access::auth::Access,
-    documents::{self, DocumentView, FieldChanges, write_expected},
-    endpoint::{Call, Endpoint, JsonBody},
+    documents::{self, DocumentView, write_expected},
+    endpoint::{Call, Endpoint, JsonBody, Valid},
     request::{
         check::Check,
+        checked_body::{Patch, ValidFields, apply, valid},
         cursor::Cursor,
         fields::required,
         headers::{Expected, Reading},
-        inputs::{GivenId, GivenTime, Label, List, Markdown, Omittable},
+        inputs::{GivenId, GivenTime, Label, List, Markdown, Omittable, Plain, Unchecked},
         query::Query,
     },
     response::{
@@ -42,7 +43,7 @@ use agora_domain::{
 use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::{own_fields::check_category, product_bodies::PictureBody};
 
@@ -80,10 +81,10 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::write(Method::PATCH, ONE, "changeCategory", patch)
             .needs(Permission::CatalogWrite)
             .about("Changes some fields of a category, if `If-Match` names its version."),
-        documents::perform::<Category, _>(
+        documents::perform::<Category, CategoryMove>(
             "/api/v2/categories/{category_id}/move",
             "moveCategory",
-            CategoryMove::into_action,
+            |given| CategoryAction::Move { parent_id: given.parent_id },
         )
         .needs(Permission::CatalogWrite)
         .about("Moves a category with everything below it. It cannot be moved below itself."),
@@ -103,13 +104,14 @@ fn parameter(name: &str) -> Option<Value> {
     })
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewCategory {
     name: Label<NAME_CHARS_MAX>,
     parent_id: Option<GivenId<CategoryId>>,
     #[serde(default)]
-    status: Omittable<CategoryStatus>,
+    status: Omittable<Plain<CategoryStatus>>,
     /// Times at which the status changes, each a different one.
     #[serde(default)]
     schedule: NewSchedule,
@@ -117,30 +119,32 @@ struct NewCategory {
     description: Markdown<DESCRIPTION_CHARS_MAX>,
     picture: Option<PictureBody>,
     /// The values of own fields, by their keys.
-    fields: Option<GivenValues>,
+    fields: Option<Plain<GivenValues>>,
     #[schemars(length(max = CONDITION_CHARS_MAX))]
-    condition: Option<String>,
+    condition: Option<Plain<String>>,
     #[serde(default)]
     product_order: Omittable<NewProductOrder>,
 }
 
+#[apply(Patch)]
 #[derive(Default, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 #[schemars(extend("minProperties" = 1))]
 struct CategoryPatch {
     name: Omittable<Label<NAME_CHARS_MAX>>,
-    status: Omittable<CategoryStatus>,
+    status: Omittable<Plain<CategoryStatus>>,
     /// Times at which the status changes, each a different one.
     schedule: Omittable<NewSchedule>,
     description: Omittable<Markdown<DESCRIPTION_CHARS_MAX>>,
     picture: Omittable<Option<PictureBody>>,
     /// Values of own fields, by their keys. Those that are not named stay, and null removes one.
-    fields: Omittable<GivenValues>,
+    fields: ChangedValues,
     #[schemars(length(max = CONDITION_CHARS_MAX))]
-    condition: Omittable<Option<String>>,
+    condition: Omittable<Plain<Option<String>>>,
     product_order: Omittable<NewProductOrder>,
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(extend("required" = ["parent_id"]))]
@@ -150,9 +154,6 @@ struct CategoryMove {
     parent_id: Option<GivenId<CategoryId>>,
 }
 
-type NewSchedule = List<NewScheduledStatus, SCHEDULE_MAX>;
-type NewProductOrder = List<GivenId<DocumentId<Product>>, ORDERED_PRODUCTS_MAX>;
-
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "ScheduledStatus")]
@@ -161,62 +162,82 @@ struct NewScheduledStatus {
     status: CategoryStatus,
 }
 
-impl NewCategory {
-    /// # Errors
-    /// 400 with all errors of the body.
-    fn into_body(self) -> ApiResult<Category> {
-        let mut check = Check::default();
-        let category = Category {
-            name: check.value("/name", self.name),
-            parent_id: check.value("/parent_id", self.parent_id),
-            status: self.status.0.unwrap_or(CategoryStatus::Active),
-            schedule: sorted(&mut check, self.schedule),
-            description: check.value("/description", self.description),
-            picture: check.value("/picture", self.picture),
-            fields: self.fields.unwrap_or_default().applied_to(FieldValues::new()),
-            condition: self.condition,
-            product_order: check.value("/product_order", self.product_order).map(distinct).unwrap_or_default(),
-        };
-        Ok(check.done(Some(category))?)
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline)]
+struct NewSchedule(List<NewScheduledStatus, SCHEDULE_MAX>);
+
+impl Unchecked for NewSchedule {
+    type Valid = Vec<ScheduledStatus>;
+
+    /// Checks scheduled changes and sorts them by time.
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<Vec<ScheduledStatus>> {
+        let List(schedule) = self.0;
+        if schedule.len() > SCHEDULE_MAX {
+            let message = ErrorText::new("must have at most {max} changes, has {count}");
+            check.wrong(at, "TOO_MANY", message.with("max", SCHEDULE_MAX).with("count", schedule.len()));
+            return None;
+        }
+        let mut sorted: Vec<ScheduledStatus> = Vec::with_capacity(schedule.len());
+        for (row, next) in schedule.into_iter().enumerate() {
+            let Some(time) = check.read(format_args!("{at}/{row}/at"), next.at) else { continue };
+            if sorted.iter().any(|other| other.at == time) {
+                let message = ErrorText::new("{at} is there twice").with("at", time);
+                check.wrong(format_args!("{at}/{row}/at"), "DUPLICATE", message);
+            }
+            sorted.push(ScheduledStatus { at: time, status: next.status });
+        }
+        sorted.sort_unstable_by_key(|next| next.at);
+        Some(sorted)
     }
 }
 
-impl CategoryPatch {
-    /// # Errors
-    /// 400 with all errors of the body.
-    fn into_changes(self) -> ApiResult<FieldChanges> {
-        let mut check = Check::default();
-        let mut changes = FieldChanges::default();
+#[derive(Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline)]
+struct NewProductOrder(List<GivenId<DocumentId<Product>>, ORDERED_PRODUCTS_MAX>);
 
-        changes.read(&mut check, "name", self.name);
-        changes.set("status", self.status.0);
-        changes.set("schedule", self.schedule.0.map(|schedule| sorted(&mut check, schedule)));
-        changes.read(&mut check, "description", self.description);
-        changes.read(&mut check, "picture", self.picture);
-        changes.set("fields", self.fields.0.unwrap_or_default().patch());
-        changes.set("condition", self.condition.0);
-        changes.set("product_order", check.value("/product_order", self.product_order).map(distinct));
-        changes.done(check)
+impl Unchecked for NewProductOrder {
+    type Valid = Vec<SortedProductId>;
+
+    /// A product that is named twice keeps its first place.
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<Vec<SortedProductId>> {
+        let ids = check.read(at, self.0)?;
+        let mut seen = BTreeSet::new();
+        Some(ids.into_iter().map(PrefixedId::uid).filter(|id| seen.insert(*id)).map(SortedProductId::from).collect())
     }
 }
 
-impl CategoryMove {
-    /// # Errors
-    /// 400 for an invalid id.
-    fn into_action(self) -> ApiResult<CategoryAction> {
-        let mut check = Check::default();
-        let parent_id = check.value("/parent_id", self.parent_id);
-        Ok(check.done(Some(CategoryAction::Move { parent_id }))?)
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline)]
+struct ChangedValues(GivenValues);
+
+impl Unchecked for ChangedValues {
+    type Valid = Option<Value>;
+
+    /// The values depend on the shop's own fields, so [`check_category`] checks them.
+    fn check(self, _: &mut Check, _: fmt::Arguments<'_>) -> Option<Option<Value>> {
+        Some(self.0.patch().map(|patch| json!(patch)))
     }
 }
 
-async fn create(call: Call, JsonBody(given): JsonBody<NewCategory>) -> ApiResult<Created<DocumentView<Category>>> {
-    let values = given.fields.clone().unwrap_or_default();
-    let condition = given.condition.clone();
-    let request = DocumentRequest::create(&given.into_body()?);
+async fn create(call: Call, Valid(given): Valid<NewCategory>) -> ApiResult<Created<DocumentView<Category>>> {
+    let values = given.fields.unwrap_or_default();
     check_category(&call, None, &values).await?;
-    check_condition(&call, None, condition).await?;
+    check_condition(&call, None, given.condition.clone()).await?;
 
+    let request = DocumentRequest::create(&Category {
+        name: given.name,
+        parent_id: given.parent_id,
+        status: given.status.unwrap_or(CategoryStatus::Active),
+        schedule: given.schedule,
+        description: given.description,
+        picture: given.picture,
+        fields: values.applied_to(FieldValues::new()),
+        condition: given.condition,
+        product_order: given.product_order.unwrap_or_default(),
+    });
     documents::created(&call.write(request).await?, PATH)
 }
 
@@ -226,9 +247,9 @@ async fn patch(
     expected: Expected,
     JsonBody(given): JsonBody<CategoryPatch>,
 ) -> ApiResult<Json<DocumentView<Category>>> {
-    let values = given.fields.0.clone().unwrap_or_default();
-    let condition = given.condition.0.clone().flatten();
-    let request = DocumentRequest::patch::<Category>(id.uid(), &given.into_changes()?);
+    let values = given.fields.0.clone();
+    let condition = given.condition.0.clone().and_then(|Plain(source)| source);
+    let request = DocumentRequest::patch::<Category>(id.uid(), &valid(given)?);
     check_category(&call, Some(id.uid()), &values).await?;
     check_condition(&call, Some(id), condition).await?;
 
@@ -251,32 +272,6 @@ async fn check_condition(call: &Call, id: Option<CategoryId>, source: Option<Str
         Ok(())
     })
     .await
-}
-
-/// A product that is named twice keeps its first place.
-fn distinct(ids: Vec<DocumentId<Product>>) -> Vec<SortedProductId> {
-    let mut seen = BTreeSet::new();
-    ids.into_iter().map(PrefixedId::uid).filter(|id| seen.insert(*id)).map(SortedProductId::from).collect()
-}
-
-/// Checks scheduled changes and sorts them by time.
-fn sorted(check: &mut Check, List(schedule): NewSchedule) -> Vec<ScheduledStatus> {
-    if schedule.len() > SCHEDULE_MAX {
-        let message = ErrorText::new("must have at most {max} changes, has {count}");
-        check.wrong("/schedule", "TOO_MANY", message.with("max", SCHEDULE_MAX).with("count", schedule.len()));
-        return Vec::new();
-    }
-    let mut sorted: Vec<ScheduledStatus> = Vec::with_capacity(schedule.len());
-    for (row, next) in schedule.into_iter().enumerate() {
-        let Some(at) = check.read(format_args!("/schedule/{row}/at"), next.at) else { continue };
-        if sorted.iter().any(|other| other.at == at) {
-            let message = ErrorText::new("{at} is there twice").with("at", at);
-            check.wrong(format_args!("/schedule/{row}/at"), "DUPLICATE", message);
-        }
-        sorted.push(ScheduledStatus { at, status: next.status });
-    }
-    sorted.sort_unstable_by_key(|next| next.at);
-    sorted
 }
 
 /// The list that `parent_id` selects.

@@ -2,8 +2,11 @@
 
 use agora_api_base::{
     access::auth::Access,
-    endpoint::{Call, Endpoint, JsonBody},
-    request::{check::Check, inputs::FreeText},
+    endpoint::{Call, Endpoint, Valid},
+    request::{
+        checked_body::{ValidFields, apply},
+        inputs::FreeText,
+    },
     response::{problem::ApiResult, typed::Json},
 };
 use agora_domain::{
@@ -24,6 +27,7 @@ pub fn endpoints() -> Vec<Endpoint> {
     ]
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct MarkdownDraft {
@@ -40,9 +44,7 @@ struct MarkdownPreview {
     fault: Option<&'static str>,
 }
 
-async fn preview(_: Call, JsonBody(draft): JsonBody<MarkdownDraft>) -> ApiResult<Json<MarkdownPreview>> {
-    let mut check = Check::default();
-    let text = check.read("/text", draft.text);
-    let RenderedText { html, plain, fault, .. } = render(&check.done(text)?, "");
+async fn preview(_: Call, Valid(draft): Valid<MarkdownDraft>) -> ApiResult<Json<MarkdownPreview>> {
+    let RenderedText { html, plain, fault, .. } = render(&draft.text, "");
     Ok(Json::new(&MarkdownPreview { html, plain, fault }))
 }

@@ -145,11 +145,11 @@ impl PriceListBody {
             }
         }
 
-        changes.read(&mut check, "code", self.code);
-        changes.read(&mut check, "name", self.name);
+        changes.read(&mut check, "", "code", self.code);
+        changes.read(&mut check, "", "name", self.name);
         changes.set("currency", self.currency.0.map(|currency| check.read("/currency", currency).map(Text)));
-        changes.read(&mut check, "customer_levels", self.customer_levels);
-        changes.read(&mut check, "agent_tiers", self.agent_tiers);
+        changes.read(&mut check, "", "customer_levels", self.customer_levels);
+        changes.read(&mut check, "", "agent_tiers", self.agent_tiers);
         changes.set("status", self.status.0);
 
         let (mut window, zone) = (current, ShopZone::named(settings.time_zone.as_deref()));
@@ -171,7 +171,8 @@ impl PriceListBody {
             let message = ErrorText::new("must be after starts_at, {start}").with("start", start);
             check.wrong("/ends_at", "OUT_OF_RANGE", message);
         }
-        changes.done(check)
+        let changes = changes.not_empty(&mut check, "");
+        Ok(check.done(changes)?)
     }
 }
 

@@ -4,9 +4,13 @@ use agora_actors::{GuestPricing, ListedVariant};
 use agora_api_base::{
     access::auth::Access,
     documents,
-    endpoint::{Call, Endpoint, JsonBody},
+    endpoint::{Call, Endpoint, Valid},
     kinds::{MistakenPrice, PriceHistory},
-    request::{check::Check, headers::Reading, inputs::Ranged},
+    request::{
+        checked_body::{ValidFields, apply},
+        headers::Reading,
+        inputs::Ranged,
+    },
     response::{
         money::MoneyView,
         problem::{ApiResult, Problem},
@@ -37,6 +41,7 @@ pub fn endpoints() -> Vec<Endpoint> {
     ]
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct PriceDismissal {
@@ -94,11 +99,8 @@ async fn read(call: Call, id: DocumentId<Product>) -> ApiResult<Json<ProductPrio
     Ok(Json::new(&ProductPriorPrices { variants }).read_at(index, staleness))
 }
 
-async fn dismiss(call: Call, sku: SkuId, JsonBody(given): JsonBody<PriceDismissal>) -> ApiResult<Json<DismissedPrice>> {
-    let mut check = Check::default();
-    let price_minor = check.read("/price_minor", given.price_minor);
-    let mistake = MistakenPrice { sku_id: sku.to_string(), price_minor: check.done(price_minor)? };
-
+async fn dismiss(call: Call, sku: SkuId, Valid(given): Valid<PriceDismissal>) -> ApiResult<Json<DismissedPrice>> {
+    let mistake = MistakenPrice { sku_id: sku.to_string(), price_minor: given.price_minor };
     let written = call.write(DocumentRequest::perform::<PriceHistory>(PriceHistory::id_of(sku), &mistake)).await?;
     Ok(Json::new(&DismissedPrice { log_index: written.index }).written(&written))
 }

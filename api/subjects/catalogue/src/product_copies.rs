@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
     documents,
-    endpoint::{Call, Endpoint, OptionalBody},
+    endpoint::{Call, Endpoint, OptionalValid, Valid},
     request::{
         as_sent::SentRequest,
-        check::Check,
+        checked_body::{ValidFields, apply},
         inputs::{Label, Omittable},
     },
     response::{
@@ -45,6 +45,7 @@ pub fn endpoints() -> Vec<Endpoint> {
     ]
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct ProductCopy {
@@ -56,11 +57,9 @@ struct ProductCopy {
 async fn duplicate(
     call: Call,
     id: DocumentId<Product>,
-    OptionalBody(given): OptionalBody<ProductCopy>,
+    Valid(given): OptionalValid<ProductCopy>,
 ) -> ApiResult<Created<ProductView>> {
-    let mut check = Check::default();
-    let title = check.value("/title", given.title);
-    let title = check.done(Some(title))?;
+    let title = given.title;
     call.require_level(AUDIT_LEVEL)?;
     let rows = call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?;
     let sent = SentRequest::find(&call, &rows, None, &json!({"id": id, "title": title}))?;

@@ -3,9 +3,9 @@
 use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
     access::auth::Access,
-    endpoint::{Call, Endpoint, JsonBody, odd_answer},
+    endpoint::{Call, Endpoint, Valid, odd_answer},
     request::{
-        check::Check,
+        checked_body::{Checked, ValidFields, apply},
         cursor::Cursor,
         headers::{self, Expected, NO_VERSION, Reading},
         inputs::{Label, Omittable},
@@ -13,7 +13,7 @@ use agora_api_base::{
     response::{
         money::GivenMoney,
         page::PageView,
-        problem::{ApiResult, Code, Problem},
+        problem::{ApiResult, Code, FieldError, Problem},
         schema::{about, filled_text},
         typed::{Created, Json},
     },
@@ -58,6 +58,7 @@ fn parameter(name: &str) -> Option<Value> {
     (name == "code").then(|| about(filled_text(CODE_CHARS_MAX), "The `sku_code`."))
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewSku {
@@ -67,6 +68,7 @@ struct NewSku {
     sellable: Option<bool>,
 }
 
+#[apply(ValidFields)]
 #[derive(Default, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 #[schemars(extend("minProperties" = 1))]
@@ -77,55 +79,27 @@ struct SkuPatch {
     listed: Omittable<bool>,
 }
 
-impl NewSku {
-    /// # Errors
-    /// 400 with all errors of the body.
-    fn into_command(self) -> ApiResult<Command> {
-        let mut check = Check::default();
-        let code = check.read("/sku_code", self.sku_code);
-        let name = check.read("/name", self.name);
-        let price = check.read("/price", self.price);
-        let sellable = self.sellable.unwrap_or(true);
-        let parts = code.zip(name).zip(price);
-        Ok(check.done(parts.map(|((code, name), price)| Command::CreateSku { code, name, price, sellable }))?)
-    }
-}
-
-impl SkuPatch {
-    /// # Errors
-    /// 400 with all errors of the body.
-    fn into_command(self, sku: SkuId, expected_version: u64, has_annotation: bool) -> ApiResult<Command> {
-        let mut check = Check::default();
-        let is_empty =
-            self.name.0.is_none() && self.price.0.is_none() && self.sellable.0.is_none() && self.listed.0.is_none();
-        if is_empty && !has_annotation {
-            check.wrong("", "REQUIRED", "must have name, price, sellable or listed");
-        }
-        let name = check.value("/name", self.name);
-        let price = check.value("/price", self.price);
-        let sellable = self.sellable.0;
-        Ok(check.done(Some(match self.listed.0 {
-            Some(listed) => Command::ListSku { sku, expected_version, price, name, sellable, listed },
-            None => Command::ChangeSku { sku, expected_version, price, name, sellable },
-        }))?)
-    }
-}
-
-async fn create(call: Call, JsonBody(given): JsonBody<NewSku>) -> ApiResult<Created<SkuView>> {
-    let written = call.write(given.into_command()?).await?;
+async fn create(call: Call, Valid(given): Valid<NewSku>) -> ApiResult<Created<SkuView>> {
+    let sellable = given.sellable.unwrap_or(true);
+    let command = Command::CreateSku { code: given.sku_code, name: given.name, price: given.price, sellable };
+    let written = call.write(command).await?;
     let Answer::Sku(sku) = &written.answer else { return Err(odd_answer(&written)) };
     let reply = Created::new(&SkuView::new(sku, written.index).listed(Some(true)));
     Ok(reply.version(sku.version).at(format!("/api/v2/skus/{}", sku.id)).written(&written))
 }
 
-async fn change(
-    call: Call,
-    sku: SkuId,
-    expected: Expected,
-    JsonBody(given): JsonBody<SkuPatch>,
-) -> ApiResult<Json<SkuView>> {
-    let listed = given.listed.0;
-    let mut command = given.into_command(sku, expected.fingerprint(), call.has_annotation())?;
+async fn change(call: Call, sku: SkuId, expected: Expected, Valid(given): Valid<SkuPatch>) -> ApiResult<Json<SkuView>> {
+    let Checked::<SkuPatch> { name, price, sellable, listed } = given;
+    let is_empty = name.is_none() && price.is_none() && sellable.is_none() && listed.is_none();
+    if is_empty && !call.has_annotation() {
+        return Err(Problem::invalid(FieldError::body("", "REQUIRED", "must have name, price, sellable or listed")));
+    }
+
+    let expected_version = expected.fingerprint();
+    let mut command = match listed {
+        Some(listed) => Command::ListSku { sku, expected_version, price, name, sellable, listed },
+        None => Command::ChangeSku { sku, expected_version, price, name, sellable },
+    };
     let key = call.key(&command)?;
     if let Command::ChangeSku { expected_version, .. } | Command::ListSku { expected_version, .. } = &mut command {
         *expected_version = version_to_expect(&call, sku, &expected).await?;
@@ -136,6 +110,7 @@ async fn change(
     Ok(reply.version(sku.version).written(&written))
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewSkuCode {
@@ -143,11 +118,8 @@ struct NewSkuCode {
     sku_code: Label<CODE_CHARS_MAX>,
 }
 
-async fn change_code(call: Call, sku: SkuId, JsonBody(given): JsonBody<NewSkuCode>) -> ApiResult<Json<SkuView>> {
-    let mut check = Check::default();
-    let code = check.value("/sku_code", given.sku_code);
-
-    let written = call.write(check.done(Some(Command::RecodeSku { sku, code }))?).await?;
+async fn change_code(call: Call, sku: SkuId, Valid(given): Valid<NewSkuCode>) -> ApiResult<Json<SkuView>> {
+    let written = call.write(Command::RecodeSku { sku, code: given.sku_code }).await?;
     let Answer::Sku(sku) = &written.answer else { return Err(odd_answer(&written)) };
     Ok(Json::new(&SkuView::new(sku, written.index)).version(sku.version).written(&written))
 }
