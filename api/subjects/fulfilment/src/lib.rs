@@ -3,6 +3,7 @@
 mod aftersales;
 pub mod carriers;
 mod jobs;
+mod parsed;
 mod revocations;
 mod shipments;
 

@@ -1,13 +1,15 @@
 //! `/config/aftersales`: the limits, deadlines and review rules of cases.
 
+use std::fmt;
+
 use agora_api_base::{
-    documents::{FieldChanges, only_document},
+    documents::only_document,
     endpoint::Endpoint,
     request::{
         check::Check,
-        inputs::{FreeText, GivenSpan, Omittable, Ranged},
+        checked_body::{Patch, apply},
+        inputs::{FreeText, GivenSpan, Omittable, Ranged, Unchecked},
     },
-    response::problem::ApiResult,
 };
 use agora_domain::{
     aftersales::{AftersaleSettings, CaseType},
@@ -28,19 +30,20 @@ pub fn endpoints() -> Vec<Endpoint> {
         only_document::read::<AftersaleSettings>(PATH, "getAftersaleSettings")
             .needs(Permission::SettingsRead)
             .about("Returns the limits, deadlines and review rules of after-sales cases."),
-        only_document::patch::<AftersaleSettings, _>(PATH, "changeAftersaleSettings", AftersalePatch::into_changes)
+        only_document::patch::<AftersaleSettings, AftersalePatch>(PATH, "changeAftersaleSettings")
             .needs(Permission::SettingsWrite)
             .about("Changes some after-sales settings. `null` restores a default. Running deadlines stay."),
     ]
 }
 
+#[apply(Patch)]
 #[derive(Default, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 #[schemars(extend("minProperties" = 1))]
 struct AftersalePatch {
-    return_address: Omittable<Option<FreeText>>,
+    return_address: Omittable<GivenReturnAddress>,
     support_limit_minor: Omittable<Option<Ranged<i64, 0, AMOUNT_MINOR_MAX>>>,
-    auto_approve_types: Omittable<Option<Vec<CaseType>>>,
+    auto_approve_types: Omittable<Option<GivenCaseTypes>>,
     auto_approve_max_minor: Omittable<Option<Ranged<i64, 0, AMOUNT_MINOR_MAX>>>,
     decide_within: Omittable<Option<CaseSpan>>,
     return_within: Omittable<Option<CaseSpan>>,
@@ -53,29 +56,29 @@ struct AftersalePatch {
     private_photos: Omittable<Option<bool>>,
 }
 
-impl AftersalePatch {
-    fn into_changes(self) -> ApiResult<FieldChanges> {
-        let mut check = Check::default();
-        let mut changes = FieldChanges::default();
+#[derive(Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline)]
+struct GivenReturnAddress(Option<FreeText>);
 
-        changes.set(
-            "return_address",
-            self.return_address.0.map(|text| check.read("/return_address", text.unwrap_or_default())),
-        );
-        changes.set("private_photos", self.private_photos.0);
-        let each_once =
-            |given: Vec<CaseType>| Vec::from_iter(CaseType::ALL.into_iter().filter(|kind| given.contains(kind)));
-        changes.set("auto_approve_types", self.auto_approve_types.0.map(|given| given.map(each_once)));
-        changes.set("auto_approve_shipped", self.auto_approve_shipped.0);
-        changes.read(&mut check, "support_limit_minor", self.support_limit_minor);
-        changes.read(&mut check, "support_daily_limit_minor", self.support_daily_limit_minor);
-        changes.read(&mut check, "auto_approve_max_minor", self.auto_approve_max_minor);
-        changes.read(&mut check, "flag_cases_per_month", self.flag_cases_per_month);
-        changes.read(&mut check, "flag_rate_bps", self.flag_rate_bps);
-        changes.read(&mut check, "decide_within", self.decide_within);
-        changes.read(&mut check, "return_within", self.return_within);
-        changes.read(&mut check, "close_after", self.close_after);
-        changes.read(&mut check, "return_window", self.return_window);
-        changes.done(check)
+impl Unchecked for GivenReturnAddress {
+    type Valid = String;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<String> {
+        check.read(at, self.0.unwrap_or_default())
+    }
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline)]
+struct GivenCaseTypes(Vec<CaseType>);
+
+impl Unchecked for GivenCaseTypes {
+    type Valid = Vec<CaseType>;
+
+    /// Returns each type once.
+    fn check(self, _: &mut Check, _: fmt::Arguments<'_>) -> Option<Vec<CaseType>> {
+        Some(CaseType::ALL.into_iter().filter(|kind| self.0.contains(kind)).collect())
     }
 }

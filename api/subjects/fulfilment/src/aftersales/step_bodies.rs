@@ -1,34 +1,38 @@
 //! The bodies of a case's steps.
 
+use std::fmt;
+
 use agora_api_base::{
-    endpoint::{OptionalSentBody, SentBody},
+    endpoint::{OptionalSentBody, SentBody, ValidBody},
     request::{
         body::parse_or_empty,
         check::Check,
-        inputs::{FreeText, GivenId},
+        checked_body::{Checked, ValidFields, apply, valid},
+        inputs::{FreeText, GivenId, Unchecked},
     },
     response::{money::GivenMoney, problem::ApiResult},
 };
 use agora_domain::{
     Money,
     aftersales::{CASE_LINES_MAX, CaseStep, Disposition, Findings, InspectedUnits, RefundTerms, ReturnParcel},
+    fulfilment::{CarrierCode, TrackingNo},
     sku::LocationId,
 };
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::bodies::{GivenCaseUnits, GivenEvidence, GivenLineId, check_case_lines, check_case_reason, check_evidence};
+use crate::parsed::ParsedText;
 
 /// A step with its note or reason, and the amount that its sender expects.
 pub type NotedStep = ApiResult<(CaseStep, String, Option<Money>)>;
 
-fn noted(mut check: Check, step: Option<CaseStep>, note: Option<FreeText>, expected: Option<GivenMoney>) -> NotedStep {
-    let note = check.read("/note", note.unwrap_or_default());
-    let expected = check.value("/expected_amount", expected);
-    let (step, note) = check.done(step.zip(note))?;
-    Ok((step, note, expected))
+/// Checks a required body. An empty one counts as `{}`, so that the response names the missing fields.
+fn checked<B: ValidBody>(body: &SentBody<B>) -> ApiResult<Checked<B>> {
+    valid(parse_or_empty::<B>(body.bytes())?)
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CaseNote {
@@ -38,10 +42,11 @@ pub struct CaseNote {
 
 impl CaseNote {
     pub fn read(body: &OptionalSentBody<Self>, step: CaseStep) -> NotedStep {
-        noted(Check::default(), Some(step), body.parse()?.note, None)
+        Ok((step, body.valid()?.note.unwrap_or_default(), None))
     }
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CaseDecision {
@@ -57,9 +62,9 @@ pub struct CaseDecision {
 
 impl CaseDecision {
     pub fn read(body: &OptionalSentBody<Self>, step: fn(RefundTerms) -> CaseStep) -> NotedStep {
-        let (mut check, Self { amount, shipping, expected_amount, note }) = (Check::default(), body.parse()?);
-        let amount = check.value("/amount", amount);
-        noted(check, Some(step(RefundTerms { amount, shipping })), note, expected_amount)
+        let given = body.valid()?;
+        let terms = RefundTerms { amount: given.amount, shipping: given.shipping };
+        Ok((step(terms), given.note.unwrap_or_default(), given.expected_amount))
     }
 }
 
@@ -71,11 +76,17 @@ pub struct CaseRejection {
     reason: Option<FreeText>,
 }
 
+impl Unchecked for CaseRejection {
+    type Valid = String;
+
+    fn check(self, check: &mut Check, _: fmt::Arguments<'_>) -> Option<String> {
+        check_case_reason(check, self.reason)
+    }
+}
+
 impl CaseRejection {
     pub fn read(body: &SentBody<Self>) -> NotedStep {
-        let mut check = Check::default();
-        let reason = check_case_reason(&mut check, parse_or_empty::<Self>(body.bytes())?.reason);
-        Ok((CaseStep::Reject, check.done(reason)?, None))
+        Ok((CaseStep::Reject, checked(body)?, None))
     }
 }
 
@@ -88,30 +99,37 @@ pub struct AppealBody {
     evidence: Option<GivenEvidence>,
 }
 
-impl AppealBody {
-    pub fn read(body: &SentBody<Self>) -> NotedStep {
-        let (mut check, Self { reason, evidence }) = (Check::default(), parse_or_empty(body.bytes())?);
-        let (reason, evidence) = (check_case_reason(&mut check, reason), check_evidence(&mut check, evidence));
-        Ok((CaseStep::Appeal { evidence }, check.done(reason)?, None))
+impl Unchecked for AppealBody {
+    type Valid = (CaseStep, String);
+
+    fn check(self, check: &mut Check, _: fmt::Arguments<'_>) -> Option<(CaseStep, String)> {
+        let reason = check_case_reason(check, self.reason);
+        let evidence = check_evidence(check, self.evidence);
+        Some((CaseStep::Appeal { evidence }, reason?))
     }
 }
 
+impl AppealBody {
+    pub fn read(body: &SentBody<Self>) -> NotedStep {
+        let (step, reason) = checked(body)?;
+        Ok((step, reason, None))
+    }
+}
+
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "ReturnParcel")]
 pub struct ReturnParcelBody {
     /// A code from `GET /carriers`, or any other name of up to 40 characters.
-    carrier: String,
+    carrier: ParsedText<CarrierCode>,
     /// Up to 40 Latin letters and digits. It is stored in capitals, without spaces and hyphens.
-    tracking_no: String,
+    tracking_no: ParsedText<TrackingNo>,
 }
 
 impl ReturnParcelBody {
     pub fn read(body: &SentBody<Self>) -> NotedStep {
-        let (mut check, Self { carrier, tracking_no }) = (Check::default(), parse_or_empty(body.bytes())?);
-        let carrier = check.parsed(format_args!("/carrier"), &carrier);
-        let tracking_no = check.parsed(format_args!("/tracking_no"), &tracking_no);
-        let (carrier, tracking_no) = check.done(carrier.zip(tracking_no))?;
+        let Checked::<Self> { carrier, tracking_no } = checked(body)?;
         Ok((CaseStep::BuyerShip(ReturnParcel { carrier, tracking_no }), String::new(), None))
     }
 }
@@ -143,22 +161,30 @@ struct InspectedLine {
     lost: Option<GivenCaseUnits<0>>,
 }
 
-impl InspectionBody {
-    pub fn read(body: &SentBody<Self>) -> NotedStep {
-        let (mut check, Self { disposition, lines, location_id, note }) =
-            (Check::default(), parse_or_empty(body.bytes())?);
-        let findings = match (disposition, lines) {
+impl Unchecked for InspectionBody {
+    type Valid = (CaseStep, String);
+
+    fn check(self, check: &mut Check, _: fmt::Arguments<'_>) -> Option<(CaseStep, String)> {
+        let findings = match (self.disposition, self.lines) {
             (Some(all), None) => Some(Findings::All(all)),
             (None, Some(lines)) => {
-                Some(Findings::Lines(check_case_lines(&mut check, &lines, |line| line.line_id, inspected_units)))
+                Some(Findings::Lines(check_case_lines(check, &lines, |line| line.line_id, inspected_units)))
             }
             _ => {
                 check.wrong("", "INVALID", "must have exactly one of: disposition, lines");
                 None
             }
         };
-        let location = check.value("/location_id", location_id);
-        noted(check, findings.map(|findings| CaseStep::Inspect { findings, location }), note, None)
+        let location = check.value("/location_id", self.location_id);
+        let note = check.value("/note", self.note).unwrap_or_default();
+        Some((CaseStep::Inspect { findings: findings?, location }, note))
+    }
+}
+
+impl InspectionBody {
+    pub fn read(body: &SentBody<Self>) -> NotedStep {
+        let (step, note) = checked(body)?;
+        Ok((step, note, None))
     }
 }
 
@@ -172,13 +198,14 @@ fn inspected_units(check: &mut Check, row: usize, line: &InspectedLine) -> Optio
     Some(InspectedUnits { good: good?, damaged: damaged?, lost: lost? })
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ReplacementParcel {
     /// A code from `GET /carriers`, or any other name of up to 40 characters.
-    carrier: String,
+    carrier: ParsedText<CarrierCode>,
     /// Up to 40 Latin letters and digits. It is stored in capitals, without spaces and hyphens.
-    tracking_no: Option<String>,
+    tracking_no: Option<ParsedText<TrackingNo>>,
     /// Default: where the units are reserved.
     location_id: Option<GivenId<LocationId>>,
     /// The `amount` of the case in a read or a preview. Any other is rejected with 409 `PRICE_CHANGED`.
@@ -189,12 +216,8 @@ pub struct ReplacementParcel {
 
 impl ReplacementParcel {
     pub fn read(body: &SentBody<Self>) -> NotedStep {
-        let (mut check, ReplacementParcel { carrier, tracking_no, location_id, expected_amount, note }) =
-            (Check::default(), parse_or_empty(body.bytes())?);
-        let carrier = check.parsed(format_args!("/carrier"), &carrier);
-        let tracking_no = tracking_no.and_then(|text| check.parsed(format_args!("/tracking_no"), &text));
-        let location = check.value("/location_id", location_id);
-        let step = carrier.map(|carrier| CaseStep::ShipReplacement { carrier, tracking_no, location });
-        noted(check, step, note, expected_amount)
+        let Checked::<Self> { carrier, tracking_no, location_id, expected_amount, note } = checked(body)?;
+        let step = CaseStep::ShipReplacement { carrier, tracking_no, location: location_id };
+        Ok((step, note.unwrap_or_default(), expected_amount))
     }
 }

@@ -4,9 +4,10 @@ use agora_actors::{Consistency, Written};
 use agora_api_base::{
     access::{auth::Access, permissions::OpenTo},
     documents,
-    endpoint::{Call, Endpoint, JsonBody, OptionalBody, written_document},
+    endpoint::{Call, Endpoint, JsonBody, OptionalValid, Valid, written_document},
     request::{
         check::Check,
+        checked_body::{ValidFields, apply},
         headers::Reading,
         inputs::{FreeText, GivenTime},
     },
@@ -140,6 +141,7 @@ async fn add_event(
     show_written(&call, &call.write(track(id.uid(), report)).await?)
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct ShipmentVoiding {
@@ -150,12 +152,9 @@ struct ShipmentVoiding {
 async fn void(
     call: Call,
     id: DocumentId<Shipment>,
-    OptionalBody(given): OptionalBody<ShipmentVoiding>,
+    Valid(given): OptionalValid<ShipmentVoiding>,
 ) -> ApiResult<Json<TrackingView>> {
-    let mut check = Check::default();
-    let description = check.read("/description", given.description.unwrap_or_default());
-
-    let report = TrackingReport::Voided { description: check.done(description)? };
+    let report = TrackingReport::Voided { description: given.description.unwrap_or_default() };
     show_written(&call, &call.write(track(id.uid(), report)).await?)
 }
 

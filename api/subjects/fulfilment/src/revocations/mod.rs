@@ -4,15 +4,18 @@ pub mod periods;
 pub mod statements;
 mod views;
 
+use std::fmt;
+
 use agora_actors::Consistency;
 use agora_api_base::{
     access::{auth::Access, identity::read, permissions::OpenTo},
     documents::{find, json_text, sorted_page_of},
-    endpoint::{Call, Endpoint, NoBody, OptionalBody},
+    endpoint::{Call, Endpoint, NoBody, OptionalValid, Valid},
     request::{
         check::Check,
+        checked_body::{ValidFields, apply},
         headers::Reading,
-        inputs::{FreeText, Label},
+        inputs::{FreeText, Label, Unchecked},
         parameters,
     },
     response::{
@@ -20,13 +23,14 @@ use agora_api_base::{
         problem::{ApiResult, Code, Problem},
         typed::Json,
     },
-    shared::{items::ITEMS_MAX, order_lines::LineUnitsBody},
+    shared::items::ITEMS_MAX,
 };
 use agora_domain::{
     OrderId, Uid,
     aftersales::{BUYER, OrderRevocation, RevocationDoubt, RevocationStatus},
     document::{DocumentId, ListKey},
     id::PrefixedId,
+    order::LineUnits,
     people::Permission,
 };
 use http::Method;
@@ -34,7 +38,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use self::{
-    statements::{check_ordered, checked_lines, draft},
+    statements::{RevokedUnits, check_ordered, draft},
     views::{RevocationView, shown, write},
 };
 
@@ -84,9 +88,20 @@ struct RevocationAcceptance {
     order_no: Option<Label<100>>,
     /// The units. Default: those that the consumer has chosen, or else the whole order.
     #[schemars(length(min = 1, max = ITEMS_MAX))]
-    lines: Option<Vec<LineUnitsBody>>,
+    lines: Option<RevokedUnits>,
 }
 
+impl Unchecked for RevocationAcceptance {
+    type Valid = (Option<String>, Vec<LineUnits>);
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<Self::Valid> {
+        let number = check.read(format_args!("{at}/order_no"), self.order_no)?;
+        let lines = check.read(format_args!("{at}/lines"), self.lines)?;
+        Some((number, lines.unwrap_or_default()))
+    }
+}
+
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct RevocationClosing {
@@ -114,12 +129,8 @@ async fn one(call: Call, id: DocumentId<OrderRevocation>) -> ApiResult<Json<Revo
 async fn accept(
     call: Call,
     id: DocumentId<OrderRevocation>,
-    OptionalBody(given): OptionalBody<RevocationAcceptance>,
+    Valid((number, lines)): OptionalValid<RevocationAcceptance>,
 ) -> ApiResult<Json<RevocationView>> {
-    let mut check = Check::default();
-    let number = check.read("/order_no", given.order_no);
-    let number = check.done(number)?;
-    let lines = checked_lines(given.lines.as_deref())?;
     let request = format!("accept {id} {} {}", json_text(&number), json_text(&lines));
 
     let view = read(&call.api, Consistency::Linearizable, None).await?;
@@ -180,12 +191,10 @@ async fn keep(call: Call, order: OrderId, _: NoBody) -> ApiResult<Json<Revocatio
 async fn close(
     call: Call,
     id: DocumentId<OrderRevocation>,
-    OptionalBody(given): OptionalBody<RevocationClosing>,
+    Valid(given): OptionalValid<RevocationClosing>,
 ) -> ApiResult<Json<RevocationView>> {
-    let mut check = Check::default();
-    let note = check.read("/note", given.note.unwrap_or_default());
-    let reply = check.value("/reply", given.reply.unwrap_or_default()).trim().to_owned();
-    let note = check.done(note)?;
+    let note = given.note.unwrap_or_default();
+    let reply = given.reply.unwrap_or_default().trim().to_owned();
     let request = format!("close {id} {} {reply}", json_text(&note));
     let reply = Some(reply).filter(|reply| !reply.is_empty());
 

@@ -4,18 +4,19 @@
 //! its number and its buyer's e-mail address, and not after several wrong numbers. It never holds or cancels
 //! unshipped goods: only the page of the order can, which the buyer's receipt links to.
 
-use std::time::Duration;
+use std::{fmt, time::Duration};
 
 use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
     access::identity::read,
     config::ApiConfig,
     documents::json_text,
-    endpoint::{Call, OptionalBody, SentBody},
+    endpoint::{Call, OptionalValid, SentBody, Valid},
     parts::Part,
     request::{
         check::Check,
-        inputs::{FreeText, Label},
+        checked_body::{Checked, ValidFields, apply},
+        inputs::{FreeText, Label, Unchecked},
     },
     response::{
         problem::{ApiResult, Code, Problem},
@@ -67,6 +68,7 @@ impl Part for StatementTurns {
     }
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewRevocation {
@@ -75,9 +77,22 @@ pub struct NewRevocation {
     /// The short or the whole number, or other words by which staff can find the order.
     order_no: Label<100>,
     /// The buyer's address, as the shop has it now. It gets the receipt, in the language of `Accept-Language`.
-    email: String,
+    email: ConsumerEmail,
     /// The items in the consumer's words. Default: the whole order.
     items: Option<FreeText<1_000>>,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline)]
+struct ConsumerEmail(String);
+
+impl Unchecked for ConsumerEmail {
+    type Valid = String;
+
+    fn check(self, check: &mut Check, _: fmt::Arguments<'_>) -> Option<String> {
+        check_buyer_email(check, &self.0)
+    }
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -86,12 +101,27 @@ pub struct RevocationReceived {
     received_at: Time,
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RevokedLines {
     /// The units. Default: the whole order.
     #[schemars(length(min = 1, max = ITEMS_MAX))]
-    lines: Option<Vec<LineUnitsBody>>,
+    lines: Option<RevokedUnits>,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline)]
+pub struct RevokedUnits(Vec<LineUnitsBody>);
+
+impl Unchecked for RevokedUnits {
+    type Valid = Vec<LineUnits>;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<Vec<LineUnits>> {
+        check.require(!self.0.is_empty(), at, "must not be empty");
+        Some(merged_lines(check_line_units(check, at, &self.0)))
+    }
 }
 
 pub async fn from_form(
@@ -99,13 +129,8 @@ pub async fn from_form(
     sent: ApiResult<SentBody<NewRevocation>>,
 ) -> ApiResult<Accepted<RevocationReceived>> {
     call.count_write()?;
-    let given = sent?.parse()?;
-    let mut check = Check::default();
-    let name = check.value("/name", given.name);
-    let stated_no = check.value("/order_no", given.order_no);
-    let items = check.value("/items", given.items.unwrap_or_default()).trim().to_owned();
-    let email = check_buyer_email(&mut check, &given.email);
-    let email = check.done(email)?;
+    let Checked::<NewRevocation> { name, order_no: stated_no, email, items } = sent?.valid()?;
+    let items = items.unwrap_or_default().trim().to_owned();
     call.count_revocation()?;
 
     let turns = &call.api.part::<StatementTurns>().0;
@@ -167,9 +192,9 @@ fn weigh_sender(
 pub async fn from_order(
     call: Call,
     id: OrderId,
-    OptionalBody(given): OptionalBody<RevokedLines>,
+    Valid(given): OptionalValid<RevokedLines>,
 ) -> ApiResult<Created<RevocationView>> {
-    let lines = checked_lines(given.lines.as_deref())?;
+    let lines = given.lines.unwrap_or_default();
 
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     let order = call.own_order(view.order(id)?).ok_or_else(|| Problem::not_found(OrderId::KIND, id.number()))?;
@@ -194,14 +219,6 @@ pub async fn from_order(
     drop(view);
 
     write(&call, &request, None, &statement).await
-}
-
-/// Returns no lines for the whole order.
-pub fn checked_lines(given: Option<&[LineUnitsBody]>) -> ApiResult<Vec<LineUnits>> {
-    let mut check = Check::default();
-    check.require(given.is_none_or(|lines| !lines.is_empty()), "/lines", "must not be empty");
-    let lines = merged_lines(check_line_units(&mut check, format_args!("/lines"), given.unwrap_or_default()));
-    Ok(check.done(Some(lines))?)
 }
 
 pub fn check_ordered(lines: &[LineUnits], order: &Order) -> ApiResult<()> {

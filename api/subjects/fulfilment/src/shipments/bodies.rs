@@ -1,23 +1,27 @@
 //! Bodies of the requests for shipments.
 
+use std::fmt;
+
 use agora_api_base::{
     request::{
         check::Check,
-        inputs::{FreeText, GivenId, GivenOrder, List},
+        checked_body::{ValidFields, apply},
+        inputs::{FreeText, GivenId, GivenOrder, List, Unchecked},
     },
-    response::problem::ApiResult,
     shared::{
         items::ITEMS_MAX,
         order_lines::{LineUnitsBody, check_line_units, merged_lines},
     },
 };
 use agora_domain::{
-    ErrorText, Uid,
-    fulfilment::{NewShipment, ShipmentRequest},
+    ErrorText, OrderId,
+    fulfilment::{CarrierCode, NewShipment, ShipmentRequest, TrackingNo},
     sku::LocationId,
 };
 use schemars::JsonSchema;
 use serde::Deserialize;
+
+use crate::parsed::ParsedText;
 
 const BATCH_SHIPMENTS_MAX: usize = 100;
 
@@ -34,15 +38,32 @@ pub struct ParcelBody {
     /// Default: where the units are reserved.
     location_id: Option<GivenId<LocationId>>,
     /// A code from `GET /carriers`, or any other name of up to 40 characters.
-    carrier: String,
+    carrier: ParsedText<CarrierCode>,
     /// Up to 40 Latin letters and digits. It is stored in capitals, without spaces and hyphens.
-    tracking_no: Option<String>,
+    tracking_no: Option<ParsedText<TrackingNo>>,
     note: Option<FreeText>,
 }
 
-impl ParcelBody {
-    /// `at` is the JSON pointer of this object.
-    pub fn read(self, check: &mut Check, at: &str, by: &str) -> Option<ShipmentRequest> {
+/// A valid parcel, whose sender is not filled in yet.
+pub struct CheckedParcel {
+    shipment: NewShipment,
+    additions: Vec<OrderId>,
+}
+
+impl CheckedParcel {
+    pub fn sent_by(self, by: String) -> ShipmentRequest {
+        let shipment = NewShipment { by, ..self.shipment };
+        if self.additions.is_empty() {
+            return ShipmentRequest::Create(shipment);
+        }
+        ShipmentRequest::CreateWith { shipment, additions: self.additions }
+    }
+}
+
+impl Unchecked for ParcelBody {
+    type Valid = CheckedParcel;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<CheckedParcel> {
         let order = check.read(format_args!("{at}/order_no"), self.order_no);
         if self.lines.as_ref().is_some_and(Vec::is_empty) {
             let message = "must have a line, or be left out to ship everything";
@@ -50,8 +71,8 @@ impl ParcelBody {
         }
         let lines = merged_lines(check_line_units(check, format_args!("{at}/lines"), &self.lines.unwrap_or_default()));
         let location = check.value(format_args!("{at}/location_id"), self.location_id);
-        let carrier = check.parsed(format_args!("{at}/carrier"), &self.carrier);
-        let tracking_no = self.tracking_no.and_then(|text| check.parsed(format_args!("{at}/tracking_no"), &text));
+        let carrier = check.read(format_args!("{at}/carrier"), self.carrier);
+        let tracking_no = check.value(format_args!("{at}/tracking_no"), self.tracking_no);
 
         let named = self.additions.unwrap_or_default();
         if named.0.len() > ITEMS_MAX {
@@ -62,12 +83,9 @@ impl ParcelBody {
         let additions = check.value(format_args!("{at}/additions"), named);
 
         let note = check.read(format_args!("{at}/note"), self.note.unwrap_or_default())?;
-        let by = by.to_owned();
+        let by = String::new();
         let shipment = NewShipment { order: order?, lines, location, carrier: carrier?, tracking_no, note, by };
-        if additions.is_empty() {
-            return Some(ShipmentRequest::Create(shipment));
-        }
-        Some(ShipmentRequest::CreateWith { shipment, additions })
+        Some(CheckedParcel { shipment, additions })
     }
 }
 
@@ -80,38 +98,28 @@ pub struct ParcelBatchBody {
     shipments: Vec<ParcelBody>,
 }
 
-impl ParcelBatchBody {
-    pub fn into_requests(self, by: &str) -> ApiResult<Vec<ShipmentRequest>> {
-        let (mut check, count) = (Check::default(), self.shipments.len());
+impl Unchecked for ParcelBatchBody {
+    type Valid = Vec<CheckedParcel>;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<Vec<CheckedParcel>> {
+        let count = self.shipments.len();
         if !(1..=BATCH_SHIPMENTS_MAX).contains(&count) {
             let message = ErrorText::new("must have 1 to {max} shipments, has {count}")
                 .with("max", BATCH_SHIPMENTS_MAX)
                 .with("count", count);
-            check.wrong("/shipments", "WRONG_LENGTH", message);
-            return Ok(check.done(None)?);
+            check.wrong(format_args!("{at}/shipments"), "WRONG_LENGTH", message);
+            return None;
         }
-        let rows = self.shipments.into_iter().enumerate();
-        let requests = rows.filter_map(|(row, one)| one.read(&mut check, &format!("/shipments/{row}"), by));
-        let requests = requests.collect();
-        Ok(check.done(Some(requests))?)
+        check.read(format_args!("{at}/shipments"), List::<_, BATCH_SHIPMENTS_MAX>(self.shipments))
     }
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ShipmentCorrection {
     /// A code from `GET /carriers`, or any other name of up to 40 characters.
-    carrier: String,
+    pub carrier: ParsedText<CarrierCode>,
     /// Up to 40 Latin letters and digits. It is stored in capitals, without spaces and hyphens.
-    tracking_no: String,
-}
-
-impl ShipmentCorrection {
-    pub fn into_request(self, shipment: Uid) -> ApiResult<ShipmentRequest> {
-        let mut check = Check::default();
-        let carrier = check.parsed(format_args!("/carrier"), &self.carrier);
-        let tracking_no = check.parsed(format_args!("/tracking_no"), &self.tracking_no);
-        let (carrier, tracking_no) = check.done(carrier.zip(tracking_no))?;
-        Ok(ShipmentRequest::Correct { shipment, carrier, tracking_no })
-    }
+    pub tracking_no: ParsedText<TrackingNo>,
 }

@@ -3,14 +3,19 @@
 use agora_actors::Written;
 use agora_api_base::{
     documents::location,
-    endpoint::{Call, JsonBody, written_document},
-    request::{check::Check, fingerprint::fingerprint_of_all},
+    endpoint::{Call, Valid, written_document},
+    request::fingerprint::fingerprint_of_all,
     response::{
         problem::{ApiResult, ProblemView, WasApplied},
         typed::{Created, Json, TypedReply},
     },
 };
-use agora_domain::{Command, KeyRef, document::DocumentId, fulfilment::Shipment, id::PrefixedId};
+use agora_domain::{
+    Command, KeyRef,
+    document::DocumentId,
+    fulfilment::{Shipment, ShipmentRequest},
+    id::PrefixedId,
+};
 use http::StatusCode;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -41,29 +46,29 @@ struct ShipmentResult<'a> {
     problem: Option<ProblemView<'a>>,
 }
 
-pub async fn create(call: Call, JsonBody(given): JsonBody<ParcelBody>) -> ApiResult<Created<ParcelView>> {
-    let mut check = Check::default();
-    let request = given.read(&mut check, "", &call.principal().public_name());
-    let written = call.write(Command::Shipment(Box::new(check.done(request)?))).await?;
+pub async fn create(call: Call, Valid(given): Valid<ParcelBody>) -> ApiResult<Created<ParcelView>> {
+    let request = given.sent_by(call.principal().public_name());
+    let written = call.write(Command::Shipment(Box::new(request))).await?;
     Ok(show(&call, &written)?.at(location::<Shipment>(&written, PATH)?))
 }
 
 pub async fn correct(
     call: Call,
     id: DocumentId<Shipment>,
-    JsonBody(given): JsonBody<ShipmentCorrection>,
+    Valid(given): Valid<ShipmentCorrection>,
 ) -> ApiResult<Json<ParcelView>> {
-    let request = given.into_request(id.uid())?;
+    let request =
+        ShipmentRequest::Correct { shipment: id.uid(), carrier: given.carrier, tracking_no: given.tracking_no };
     show(&call, &call.write(Command::Shipment(Box::new(request))).await?)
 }
 
 /// Each parcel is a transaction with a key of its own, so a retry continues where the batch stopped.
 pub async fn create_many(
     call: Call,
-    JsonBody(given): JsonBody<ParcelBatchBody>,
+    Valid(given): Valid<ParcelBatchBody>,
 ) -> ApiResult<Json<ShipmentResults<'static>>> {
-    let requests = given.into_requests(&call.principal().public_name())?;
-    let commands: Vec<Command> = requests.into_iter().map(Box::new).map(Command::Shipment).collect();
+    let requests = given.into_iter().map(|parcel| parcel.sent_by(call.principal().public_name()));
+    let commands: Vec<Command> = requests.map(Box::new).map(Command::Shipment).collect();
     let (hash, fingerprint) = (call.key(&commands[0])?.hash, fingerprint_of_all(&commands));
     let (mut results, mut index, mut replayed) = (Vec::new(), 0, false);
     for (command, row) in commands.into_iter().zip(0..) {
