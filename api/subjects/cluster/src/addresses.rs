@@ -7,6 +7,7 @@
 
 use agora_api_base::{
     endpoint::{Call, Endpoint, JsonBody},
+    request::checked_body::valid,
     response::{problem::ApiResult, typed::Json},
 };
 use agora_domain::people::Permission;
@@ -62,9 +63,12 @@ async fn correct(call: Call, body: ApiResult<JsonBody<NewMemberAddress>>) -> Api
     let JsonBody(NewMemberAddress { peer, http }) = body?;
     // If the HTTP address is missing, the peer address is checked twice, so that there are no
     // additional errors.
-    let checked =
-        NewMember { id, http_addr: http.clone().unwrap_or_else(|| peer.clone()), peer_addr: peer, joins_as: None }
-            .checked()?;
+    let checked = valid(NewMember {
+        id,
+        http_addr: http.clone().unwrap_or_else(|| peer.clone()),
+        peer_addr: peer,
+        joins_as: None,
+    })?;
     let cluster = call.api.shop.cluster();
     let http = http.map(|_| checked.http_addr);
     let replicated = cluster.correct_address(id, checked.peer_addr, http).await.map_err(refused)?;

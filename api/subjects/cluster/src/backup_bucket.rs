@@ -2,11 +2,13 @@
 //!
 //! Only an owner may, because the bucket gets the only copy of archived events.
 
+use std::fmt;
+
 use agora_api_base::{
     access::auth::Access,
     config::BackupPlace,
-    endpoint::{Call, Endpoint, JsonBody},
-    request::check::Check,
+    endpoint::{Call, Endpoint, Valid},
+    request::{check::Check, inputs::Unchecked},
     response::{
         problem::{ApiResult, Code, FieldError, Problem},
         typed::Json,
@@ -71,9 +73,11 @@ struct ConnectedBucket {
     has_new_key: bool,
 }
 
-impl BackupBucket {
+impl Unchecked for BackupBucket {
+    type Valid = (BucketTarget, String);
+
     /// Returns the bucket and its secret, without the spaces that pasting adds.
-    fn checked(self) -> ApiResult<(BucketTarget, String)> {
+    fn check(self, check: &mut Check, _: fmt::Arguments<'_>) -> Option<Self::Valid> {
         let target = BucketTarget {
             endpoint: self.endpoint.trim().trim_end_matches('/').to_owned(),
             region: self.region.trim().to_owned(),
@@ -83,8 +87,7 @@ impl BackupBucket {
             key_id: self.key_id.trim().to_owned(),
         };
 
-        let mut check = Check::default();
-        target.check("", &mut check);
+        target.check("", check);
         let has_scheme = ["https://", "http://"].iter().any(|scheme| target.endpoint.starts_with(scheme));
         check.require(has_scheme, "/endpoint", "give a complete address that begins with https://");
         let is_ip = Url::parse(&target.endpoint).is_ok_and(|url| url.has_host() && url.domain().is_none());
@@ -94,18 +97,17 @@ impl BackupBucket {
         check.require(!has_dots, "/prefix", "must not have a folder named . or ..");
 
         let secret = check.label(format_args!("/secret"), self.secret.trim(), SECRET_CHARS_MAX);
-        Ok((target, check.done(secret)?))
+        Some((target, secret?))
     }
 }
 
-async fn connect(call: Call, body: ApiResult<JsonBody<BackupBucket>>) -> ApiResult<Json<ConnectedBucket>> {
+async fn connect(call: Call, body: ApiResult<Valid<BackupBucket>>) -> ApiResult<Json<ConnectedBucket>> {
     if !call.requester().is_owner() {
         let detail = "only an owner who has signed in connects a bucket; on a host, run `agora config set`";
         return Err(Problem::new(Code::Forbidden, detail));
     }
 
-    let JsonBody(given) = body?;
-    let (target, secret) = given.checked()?;
+    let Valid((target, secret)) = body?;
     let present = backups_in_force(&call.api);
     let mut changes = changes_for(&target, &secret);
 

@@ -5,13 +5,15 @@
 //! response is the status of the cluster after the action, as far as the node that received the
 //! request knows.
 
+use std::fmt;
+
 use agora_actors::Member;
 use agora_api_base::{
     access::auth::Access,
     duties::{JOINING, READER, SPARE, STANDBY, VOTER, duty, known_roster},
-    endpoint::{Call, Endpoint, JsonBody, NoBody, OptionalBody},
+    endpoint::{Call, Endpoint, NoBody, OptionalBody, Valid},
     kinds::{Awaited, JoinsAs, Roster},
-    request::{check::Check, fields::Whole},
+    request::{check::Check, fields::Whole, inputs::Unchecked},
     response::{
         problem::{ApiResult, Problem},
         typed::Json,
@@ -112,13 +114,11 @@ pub struct LeaderTransfer {
     pub to: Option<u64>,
 }
 
-impl NewMember {
+impl Unchecked for NewMember {
+    type Valid = Self;
+
     /// Checks only the format. Whether the node responds is checked when it is added.
-    ///
-    /// # Errors
-    /// 400 with all errors of the body.
-    pub fn checked(self) -> ApiResult<Self> {
-        let mut check = Check::default();
+    fn check(self, check: &mut Check, _: fmt::Arguments<'_>) -> Option<Self> {
         if self.id == 0 {
             check.wrong("/id", "OUT_OF_RANGE", "node ids start at 1");
         }
@@ -129,7 +129,7 @@ impl NewMember {
                 check.wrong(at, "INVALID", "must be host:port");
             }
         }
-        Ok(check.done(Some(self))?)
+        Some(self)
     }
 }
 
@@ -443,8 +443,8 @@ async fn member(call: Call) -> ApiResult<Json<MemberView>> {
     Ok(Json::new(&MemberView::new(member, &status, &known_roster(&call.api, &status))))
 }
 
-async fn add(call: Call, JsonBody(given): JsonBody<NewMember>) -> ApiResult<Json<ClusterStatus>> {
-    let NewMember { id, peer_addr, http_addr, joins_as } = given.checked()?;
+async fn add(call: Call, Valid(given): Valid<NewMember>) -> ApiResult<Json<ClusterStatus>> {
+    let NewMember { id, peer_addr, http_addr, joins_as } = given;
     if let Some(joins_as) = joins_as {
         let new = Enrolment { ticket: format!("node {id}"), id: Some(id), peer_addr, http_addr, joins_as };
         roster::enrol(&call.api, &new).await?;

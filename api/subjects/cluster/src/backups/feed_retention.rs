@@ -8,9 +8,13 @@ use agora_actors::ReadView;
 use agora_api_base::{
     access::auth::Access,
     documents::row_steps::run_as,
-    endpoint::{Call, Endpoint, JsonBody, OptionalBody},
+    endpoint::{Call, Endpoint, OptionalBody, Valid},
     prometheus::MetricsPage,
-    request::{check::Check, headers::Reading, inputs::GivenSpan},
+    request::{
+        checked_body::{ValidFields, apply},
+        headers::Reading,
+        inputs::GivenSpan,
+    },
     response::{
         problem::{ApiResult, Code, FieldError, Problem},
         time::Time,
@@ -59,6 +63,7 @@ pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
     page.gauge("agora_feed_retention_stuck", "1 on a leader that cannot archive old events.", is_stuck.into());
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(extend("required" = ["keep"]))]
@@ -170,12 +175,9 @@ async fn read(call: Call) -> ApiResult<Json<RetentionView>> {
     Ok(show(&call.api, &rows, settings(&rows)?.keep).await?.read(&rows))
 }
 
-async fn set(call: Call, JsonBody(given): JsonBody<NewFeedRetention>) -> ApiResult<Json<RetentionView>> {
-    let mut keep = None;
-    if let Some(text) = given.keep {
-        let mut check = Check::default();
-        let span = check.read("/keep", text);
-        keep = Some(check.done(span)?);
+async fn set(call: Call, Valid(given): Valid<NewFeedRetention>) -> ApiResult<Json<RetentionView>> {
+    let keep = given.keep;
+    if keep.is_some() {
         opened(&call.api).library.store().map_err(problem)?;
     }
     let written = call.write_once(DocumentRequest::put(FeedRetention::KIND.only_id(), &FeedRetention { keep })).await?;

@@ -5,10 +5,13 @@ use std::{collections::BTreeMap, time::Duration};
 use agora_api_base::{
     access::auth::Access,
     config::BackupPlace,
-    endpoint::{Call, Endpoint, JsonBody, NoBody},
+    endpoint::{Call, Endpoint, NoBody, Valid},
     kinds::BackupChange,
     prometheus::MetricsPage,
-    request::{check::Check, inputs::Ranged},
+    request::{
+        checked_body::{Checked, ValidFields, apply},
+        inputs::Ranged,
+    },
     response::{
         problem::{ApiResult, Code},
         schema::{about, string},
@@ -61,7 +64,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             Method::PUT,
             "/api/v2/cluster/backup-schedule",
             "setBackupSchedule",
-            |call: Call, JsonBody(given): JsonBody<ScheduleChange>| audit::to_the_end(set_schedule(call, given)),
+            |call: Call, Valid(given): Valid<ScheduleChange>| audit::to_the_end(set_schedule(call, given)),
         )
         .needs(Permission::ClusterWrite)
         .about("Changes the schedule of backups. Omitted fields keep their values.")
@@ -268,6 +271,7 @@ async fn schedule(call: Call) -> ApiResult<Json<BackupSchedule>> {
     Ok(Json::new(&schedule))
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "BackupScheduleChange")]
@@ -278,16 +282,13 @@ struct ScheduleChange {
     drill_every_days: Option<Ranged<i64, 0, { BackupSchedule::DAYS_MAX }>>,
 }
 
-async fn set_schedule(call: Call, given: ScheduleChange) -> ApiResult<Json<BackupSchedule>> {
-    let ScheduleChange { every_hours, hour, keep_days, drill_every_days } = given;
-    let mut check = Check::default();
+async fn set_schedule(call: Call, given: Checked<ScheduleChange>) -> ApiResult<Json<BackupSchedule>> {
     let values = [
-        ("every_hours", check.value("/every_hours", every_hours)),
-        ("hour", check.value("/hour", hour)),
-        ("keep_days", check.value("/keep_days", keep_days)),
-        ("drill_every_days", check.value("/drill_every_days", drill_every_days)),
+        ("every_hours", given.every_hours),
+        ("hour", given.hour),
+        ("keep_days", given.keep_days),
+        ("drill_every_days", given.drill_every_days),
     ];
-    let values = check.done(Some(values))?;
     let (schedule, schedule_changes) = blocking(&call.api, BackupTask::Reading, move |node| {
         let store = node.library().store()?;
         let mut new = store.schedule()?;

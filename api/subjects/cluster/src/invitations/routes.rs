@@ -11,6 +11,7 @@ use agora_api_base::{
     endpoint::{Call, Endpoint, JsonBody},
     kinds::JoinsAs,
     parts::Part,
+    request::checked_body::valid,
     response::{
         problem::{ApiResult, Code, FieldError, Problem},
         typed::Json,
@@ -126,7 +127,7 @@ async fn join(mut call: Call, JsonBody(request): JsonBody<JoinRequest>) -> ApiRe
     }
 
     let NewMember { peer_addr, http_addr, .. } =
-        NewMember { id: 1, peer_addr: request.peer, http_addr: request.http, joins_as: None }.checked()?;
+        valid(NewMember { id: 1, peer_addr: request.peer, http_addr: request.http, joins_as: None })?;
     if invitation.ticket.is_none() {
         call.act_as(Actor::Shop);
         let taken = NodeInvitation { used_by: Some(peer_addr.clone()), ticket: Some(ticket.clone()), ..invitation };
