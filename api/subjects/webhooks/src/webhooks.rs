@@ -11,6 +11,7 @@ use agora_api_base::{
     outlets::OutletAccess,
     request::{
         check::Check,
+        checked_body::{Checked, ValidFields, apply},
         headers::{self, Expected, Reading},
         inputs::{Label, Omittable, Ranged, Unchecked},
     },
@@ -101,6 +102,7 @@ struct WebhookPatch {
     status: Omittable<WebhookStatus>,
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewWebhookReplay {
@@ -315,13 +317,9 @@ async fn replay(
     id: DocumentId<Webhook>,
     sent: SentBody<NewWebhookReplay>,
 ) -> ApiResult<Json<DocumentView<Webhook>>> {
-    let given = sent.parse()?;
-    let mut check = Check::default();
-    let from = check.read("/from_index", given.from_index);
-    let to = check.value("/to_index", given.to_index);
-    let from_index = check.done(from)?;
+    let Checked::<NewWebhookReplay> { from_index, to_index } = sent.valid()?;
     let write = WebhookWrite::begin(&call, id).await?;
-    let to_index = to.map_or(write.head_index, |to| to.min(write.head_index));
+    let to_index = to_index.map_or(write.head_index, |to| to.min(write.head_index));
     let mut check = Check::default();
     if from_index > to_index {
         let message = ErrorText::new("is after the end of the range, {to_index}").with("to_index", to_index);
