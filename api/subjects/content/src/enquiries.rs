@@ -2,6 +2,8 @@
 //!
 //! The sender gets no copy, because anybody can enter any address.
 
+use std::fmt;
+
 use agora_api_base::{
     access::auth::Access,
     documents::{self, DocumentView, find, sorted_page_of},
@@ -10,8 +12,9 @@ use agora_api_base::{
     request::{
         body::Nothing,
         check::Check,
+        checked_body::{Checked, CheckedRule, ValidFields, apply},
         headers::Reading,
-        inputs::{FreeText, Label},
+        inputs::{FreeText, Label, Unchecked},
         parameters,
     },
     response::{
@@ -64,15 +67,35 @@ pub fn endpoints() -> Vec<Endpoint> {
     ]
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewEnquiry {
     /// The sender's name.
     name: Label<100>,
     /// The address for the reply.
-    email: String,
+    email: SenderEmail,
     /// The message, as plain text.
     text: FreeText<5_000>,
+}
+
+impl CheckedRule for NewEnquiry {
+    fn check_rules(&self, check: &mut Check) {
+        check.require(!self.text.0.trim().is_empty(), "/text", "must not be empty");
+    }
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline)]
+struct SenderEmail(String);
+
+impl Unchecked for SenderEmail {
+    type Valid = String;
+
+    fn check(self, check: &mut Check, _: fmt::Arguments<'_>) -> Option<String> {
+        check_buyer_email(check, &self.0)
+    }
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -102,13 +125,8 @@ impl EnquiryView {
 
 async fn receive(call: Call, sent: ApiResult<SentBody<NewEnquiry>>) -> ApiResult<Accepted<Nothing>> {
     call.count_write()?;
-    let given = sent?.parse()?;
-    let mut check = Check::default();
-    check.require(!given.text.0.trim().is_empty(), "/text", "must not be empty");
-    let name = check.value("/name", given.name);
-    let text = check.value("/text", given.text).trim().to_owned();
-    let email = check_buyer_email(&mut check, &given.email);
-    let email = check.done(email)?;
+    let Checked::<NewEnquiry> { name, email, text } = sent?.valid()?;
+    let text = text.trim().to_owned();
 
     let view = call.view(Reading::One).await?;
     let look = view.content::<ShopLook>(ShopLook::KIND.only_id())?;
