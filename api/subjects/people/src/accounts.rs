@@ -1,15 +1,16 @@
 //! `/accounts`: customers, and the house (the shop's own account).
 
-use std::sync::Arc;
+use std::{fmt, sync::Arc};
 
 use agora_api_base::{
     access::auth::Access,
-    endpoint::{Call, Endpoint, JsonBody, odd_answer},
+    endpoint::{Call, Endpoint, Valid, odd_answer},
     request::{
         check::Check,
+        checked_body::{ValidFields, apply},
         cursor::Cursor,
         headers::{self, Reading},
-        inputs::Label,
+        inputs::{Label, Unchecked},
         parameters,
         query::Query,
     },
@@ -67,30 +68,31 @@ fn parameter(name: &str) -> Option<Value> {
     })
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct NewAccount {
+struct NewAccount {
     name: Label<NAME_CHARS_MAX>,
-    #[schemars(extend("enum" = ACCOUNT_KINDS))]
-    kind: String,
+    kind: GivenAccountKind,
 }
 
-impl NewAccount {
-    /// # Errors
-    /// 400 with all errors of the body.
-    pub fn into_command(self) -> ApiResult<Command> {
-        let mut check = Check::default();
-        let name = check.read("/name", self.name);
-        let kind = match &*self.kind {
-            "customer" => Some(AccountKind::Customer),
-            "house" => Some(AccountKind::House),
-            _ => {
-                check.wrong("/kind", "INVALID", "must be customer or house");
-                None
-            }
-        };
-        Ok(check.done(name.zip(kind).map(|(name, kind)| Command::CreateAccount { name, kind }))?)
+#[derive(Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline, extend("enum" = ACCOUNT_KINDS))]
+struct GivenAccountKind(String);
+
+impl Unchecked for GivenAccountKind {
+    type Valid = AccountKind;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<AccountKind> {
+        let kind = kind_named(&self.0);
+        check.require(kind.is_some(), at, "must be customer or house");
+        kind
     }
+}
+
+fn kind_named(name: &str) -> Option<AccountKind> {
+    [AccountKind::Customer, AccountKind::House].into_iter().find(|kind| account_kind(*kind) == name)
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -128,13 +130,11 @@ impl<'a> AccountView<'a> {
 /// # Errors
 /// 400 for an unknown kind.
 pub fn read_kind(query: &Query<'_>) -> ApiResult<Option<AccountKind>> {
-    query.read_given("kind", "customer or house", |text| {
-        [AccountKind::Customer, AccountKind::House].into_iter().find(|kind| account_kind(*kind) == text)
-    })
+    query.read_given("kind", "customer or house", kind_named)
 }
 
-async fn create(call: Call, JsonBody(given): JsonBody<NewAccount>) -> ApiResult<Created<AccountView<'static>>> {
-    let written = call.write(given.into_command()?).await?;
+async fn create(call: Call, Valid(given): Valid<NewAccount>) -> ApiResult<Created<AccountView<'static>>> {
+    let written = call.write(Command::CreateAccount { name: given.name, kind: given.kind }).await?;
     let Answer::Account(account) = &written.answer else { return Err(odd_answer(&written)) };
     let reply = Created::new(&AccountView::new(account, written.index));
     let location = format!("/api/v2/accounts/{}", account.id);

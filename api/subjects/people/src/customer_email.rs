@@ -6,17 +6,14 @@ use agora_api_base::{
         auth::Principal, contact_data::masked_email, guest_accounts::GuestMove, identity::read, mail_links::sends_mail,
     },
     documents::json_text,
-    endpoint::{Call, Endpoint, SentBody},
+    endpoint::{Call, Endpoint, Valid},
     kinds::{Addressee, Notification, Scene},
-    request::check::Check,
+    request::checked_body::{ValidFields, apply},
     response::{
         problem::{ApiResult, Code, FieldError, Problem},
         typed::Json,
     },
-    shared::{
-        approvals::approval_rules,
-        buyers::{cart_access::check_not_disabled, check_buyer_email},
-    },
+    shared::{approvals::approval_rules, buyers::cart_access::check_not_disabled},
 };
 use agora_domain::{
     AccountId, Command,
@@ -33,6 +30,7 @@ use crate::{
     buyers::link_to_orders,
     customer_actions::ensure_customer,
     customers::{CustomerView, show_changed},
+    inputs::BuyerEmail,
     mails::{Mails, busy_account},
     new_customers::with_account_id,
 };
@@ -45,19 +43,17 @@ pub fn endpoints() -> Vec<Endpoint> {
     ]
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewCustomerEmail {
     /// The new address.
-    email: String,
+    email: BuyerEmail,
 }
 
-async fn change(call: Call, sent: ApiResult<SentBody<NewCustomerEmail>>) -> ApiResult<Json<CustomerView>> {
+async fn change(call: Call, body: ApiResult<Valid<NewCustomerEmail>>) -> ApiResult<Json<CustomerView>> {
     let id = call.account_id()?;
-    let given = sent?.parse()?;
-    let mut check = Check::default();
-    let email = check_buyer_email(&mut check, &given.email);
-    let email = check.done(email)?;
+    let email = body?.0.email;
     let key = call.key_of_content(json_text(&(id.to_string(), &email)).as_bytes())?;
     ensure_customer(&call, id).await?;
     let view = read(&call.api, Consistency::Linearizable, None).await?;

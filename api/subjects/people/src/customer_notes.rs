@@ -9,8 +9,12 @@ use agora_api_base::{
         identity,
     },
     documents::{self, DocumentView, json_text, sorted_page_of},
-    endpoint::{Call, Endpoint, SentBody},
-    request::{check::Check, inputs::FreeText},
+    endpoint::{Call, Endpoint, Valid},
+    request::{
+        check::Check,
+        checked_body::{CheckedRule, ValidFields, apply},
+        inputs::FreeText,
+    },
     response::{
         page::PageView,
         problem::{ApiResult, Problem},
@@ -51,6 +55,7 @@ pub fn endpoints() -> Vec<Endpoint> {
     ]
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewCustomerNote {
@@ -58,15 +63,17 @@ struct NewCustomerNote {
     text: FreeText,
 }
 
-async fn add(call: Call, sent: ApiResult<SentBody<NewCustomerNote>>) -> ApiResult<Created<DocumentView<CustomerNote>>> {
-    let customer_id = call.account_id()?;
-    let NewCustomerNote { text } = sent?.parse()?;
-    let mut check = Check::default();
-    if text.0.trim().is_empty() {
-        check.wrong("/text", "WRONG_LENGTH", "must not be blank");
+impl CheckedRule for NewCustomerNote {
+    fn check_rules(&self, check: &mut Check) {
+        if self.text.0.trim().is_empty() {
+            check.wrong("/text", "WRONG_LENGTH", "must not be blank");
+        }
     }
-    let text = check.read("/text", text);
-    let text = check.done(text)?;
+}
+
+async fn add(call: Call, body: ApiResult<Valid<NewCustomerNote>>) -> ApiResult<Created<DocumentView<CustomerNote>>> {
+    let customer_id = call.account_id()?;
+    let text = body?.0.text;
     // The author is not part of the fingerprint, because a name can change before a retry.
     let key = call.key_of_content(json_text(&(customer_id.to_string(), &text)).as_bytes())?;
     let view = identity::read(&call.api, Consistency::Linearizable, None).await?;

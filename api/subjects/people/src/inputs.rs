@@ -6,9 +6,9 @@ use agora_actors::ShopRules;
 use agora_api_base::{
     request::{
         check::Check,
-        inputs::{Label, List, Unchecked},
+        inputs::{GivenEmail, Label, List, Unchecked},
     },
-    shared::postal_address::check_possible_phone,
+    shared::{buyers::check_buyer_email, postal_address::check_possible_phone},
 };
 use agora_domain::{ErrorText, command::NAME_CHARS_MAX, typed::plain_code};
 use schemars::JsonSchema;
@@ -32,6 +32,34 @@ impl<const MAX: usize> Unchecked for TypedLabel<MAX> {
 
     fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<String> {
         check.label(at, self.0.0.trim(), MAX)
+    }
+}
+
+/// An e-mail address that people type, so spaces around it are removed.
+#[derive(Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline, description = "")]
+pub struct TypedEmail(String);
+
+impl Unchecked for TypedEmail {
+    type Valid = String;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<String> {
+        GivenEmail(self.0.trim().to_owned()).check(check, at)
+    }
+}
+
+/// The address of a buyer, in the field `email` of a body.
+#[derive(Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline, description = "")]
+pub struct BuyerEmail(String);
+
+impl Unchecked for BuyerEmail {
+    type Valid = String;
+
+    fn check(self, check: &mut Check, _: fmt::Arguments<'_>) -> Option<String> {
+        check_buyer_email(check, &self.0)
     }
 }
 

@@ -10,11 +10,11 @@ use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
     access::identity::read,
     documents::own_writes::{accepted, write_once},
-    endpoint::{Call, Endpoint, JsonBody},
+    endpoint::{Call, Endpoint, Valid},
     keyring::Keyring,
     request::{
-        check::Check,
-        inputs::{GivenEmail, GivenPassword},
+        checked_body::{ValidFields, apply},
+        inputs::{GivenPassword, Plain},
     },
     response::{
         problem::{ApiResult, Code, Problem},
@@ -35,6 +35,7 @@ use tokio::time::Instant;
 
 use crate::{
     first_owner::{create_first_owner, owner},
+    inputs::TypedEmail,
     passwords::Passwords,
     second_factor::demand_code,
     session_steps::begin,
@@ -55,12 +56,13 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
     ]
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewFirstOwner {
     /// The end of the link that `agora run` prints.
-    token: String,
-    email: String,
+    token: Plain<String>,
+    email: TypedEmail,
     password: GivenPassword,
 }
 
@@ -103,11 +105,7 @@ pub async fn prepare_new_shop(api: &ApiState) -> ApiResult<Option<String>> {
     Ok(Some(token.to_string()))
 }
 
-async fn claim(mut call: Call, JsonBody(given): JsonBody<NewFirstOwner>) -> ApiResult<Json<SignedInStaffView>> {
-    let mut check = Check::default();
-    let email = check.read("/email", GivenEmail(given.email.trim().to_owned()));
-    let password = check.read("/password", given.password);
-    let (email, password) = check.done(email.zip(password))?;
+async fn claim(mut call: Call, Valid(given): Valid<NewFirstOwner>) -> ApiResult<Json<SignedInStaffView>> {
     let _turn = ONE_CLAIM.take(&call.api).await;
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     let expected = token(&call.api, &view)?;
@@ -116,15 +114,15 @@ async fn claim(mut call: Call, JsonBody(given): JsonBody<NewFirstOwner>) -> ApiR
         let detail = "the link is incomplete, or this shop has its owner already: sign in";
         return Err(Problem::new(Code::LinkExpired, detail));
     }
-    if view.document_by_code::<Staff>(&email_key(&email))?.is_some() {
+    if view.document_by_code::<Staff>(&email_key(&given.email))?.is_some() {
         return Err(Problem::new(
             Code::DuplicateExternalId,
             "a member of staff has this e-mail address: choose another",
         ));
     }
     drop(view);
-    let hash = call.api.part::<Passwords>().hash(password, call.api.new_trace().to_be_bytes()).await?;
-    let staff = owner(&call, &email, hash);
+    let hash = call.api.part::<Passwords>().hash(given.password, call.api.new_trace().to_be_bytes()).await?;
+    let staff = owner(&call, &given.email, hash);
     call.act_as(Actor::Shop);
     let id = create_first_owner(&call, &staff).await?;
     demand_code(&call, id, &staff, None)?;

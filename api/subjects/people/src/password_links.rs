@@ -11,8 +11,8 @@ use agora_api_base::{
     kinds::{Addressee, MessageRecipient, Scene},
     request::{
         body::Nothing,
-        check::Check,
-        inputs::{GivenEmail, GivenPassword, Omittable},
+        checked_body::{ValidFields, apply},
+        inputs::{GivenPassword, Omittable, Plain},
     },
     response::{
         problem::{ApiResult, Code},
@@ -35,6 +35,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     buyers::email_address::MailLink,
+    inputs::TypedEmail,
     mails::{Mails, accepted_mail, busy_account},
     passwords::Passwords,
     second_factor::demand_code,
@@ -80,18 +81,20 @@ pub fn endpoints() -> Vec<Endpoint> {
     ]
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct PasswordResetRequest {
     /// The response is the same whether or not the shop knows it.
-    email: String,
+    email: TypedEmail,
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct PasswordByLink {
     /// The value in the fragment of the link.
-    token: String,
+    token: Plain<String>,
     /// The new password.
     password: GivenPassword,
     /// Whether the customer has recognised the link's `unproven_profile`. Default: only after a
@@ -258,10 +261,7 @@ async fn send_link<P: ResettablePerson>(
     sent: ApiResult<SentBody<PasswordResetRequest>>,
 ) -> ApiResult<Accepted<Nothing>> {
     call.count_write()?;
-    let given = sent?.parse()?;
-    let mut check = Check::default();
-    let email = check.read("/email", GivenEmail(given.email.trim().to_owned()));
-    let email = check.done(email)?;
+    let email = sent?.valid()?.email;
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     let (mails, code) = (Mails::new(&call.api, &view)?, P::code_with(&email));
     if let Some(document) = view.document_by_code::<P>(&code)? {
@@ -294,10 +294,7 @@ async fn use_link<P: ResettablePerson>(
     sent: ApiResult<SentBody<PasswordByLink>>,
 ) -> ApiResult<Json<P::View>> {
     call.count_write()?;
-    let given = sent?.parse()?;
-    let mut check = Check::default();
-    let password = check.read("/password", given.password);
-    let password = check.done(password)?;
+    let given = sent?.valid()?;
     let mut attempts = 0;
     let written = loop {
         let view = read(&call.api, Consistency::Linearizable, None).await?;
@@ -306,9 +303,9 @@ async fn use_link<P: ResettablePerson>(
         drop(view);
         call.act_as(P::actor(document.id));
         let salt = call.api.new_trace().to_be_bytes();
-        let hash = call.api.part::<Passwords>().hash(password.clone(), salt).await?;
+        let hash = call.api.part::<Passwords>().hash(given.password.clone(), salt).await?;
         person.check_second_factor(&call, document.id, &hash)?;
-        let requests = P::set_password_by_link(&person, &call.api.shop.read_local()?, hash, given.keeps_profile.0)?;
+        let requests = P::set_password_by_link(&person, &call.api.shop.read_local()?, hash, given.keeps_profile)?;
         attempts += 1;
         match call.write_once(Command::Documents(requests)).await {
             Err(problem) if problem.code == Code::VersionMismatch && attempts < ATTEMPTS_MAX => {}

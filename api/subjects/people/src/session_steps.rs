@@ -14,11 +14,12 @@ use agora_api_base::{
         person::{Person, person_of, read_refresh_token, session_ended},
         tokens::{ACCESS_TOKEN_S, AccessToken, Audience, RefreshToken},
     },
-    endpoint::{Call, JsonBody, written_document},
+    endpoint::{Call, JsonBody, Valid, written_document},
     request::{
         body::Nothing,
-        check::{Check, PASSWORD_CHARS_MAX},
-        inputs::GivenPassword,
+        check::PASSWORD_CHARS_MAX,
+        checked_body::{ValidFields, apply},
+        inputs::{GivenPassword, Plain},
     },
     response::{
         problem::{ApiResult, Code, Details, FieldError, Problem},
@@ -83,10 +84,11 @@ pub struct Credentials {
     password: String,
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PasswordChange {
-    current_password: String,
+    current_password: Plain<String>,
     new_password: GivenPassword,
 }
 
@@ -389,16 +391,13 @@ fn signed_out(call: &Call, audience: Audience, written: ApiResult<Written>) -> A
 
 pub async fn change_password<P: DescribedPerson>(
     mut call: Call,
-    JsonBody(given): JsonBody<PasswordChange>,
+    Valid(given): Valid<PasswordChange>,
 ) -> ApiResult<Json<P::View>> {
     let id = call.caller.person()?;
-    let mut check = Check::default();
-    let new = check.read("/new_password", given.new_password);
-    let new = check.done(new)?;
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     let person = view.stored::<P>(id)?.ok_or_else(session_ended)?;
     check_current_password(&call, id, &person.content, given.current_password).await?;
-    let action = P::set_password(salted_hash(&call, new).await?);
+    let action = P::set_password(salted_hash(&call, given.new_password).await?);
     // If staff have reset the password in the meantime, the reset wins.
     let written = call.write_once(person.request(&action)).await;
     let written =

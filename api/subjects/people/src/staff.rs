@@ -311,8 +311,8 @@ async fn patch(
         Vec::new()
     };
     let (mut check, mut changes) = (Check::default(), FieldChanges::default());
-    changes.read(&mut check, "email", given.email);
-    changes.read(&mut check, "name", given.name);
+    changes.read(&mut check, "", "email", given.email);
+    changes.read(&mut check, "", "name", given.name);
     changes.set("role", given.role.0);
     changes.set("status", given.status.0);
     match given.account_id.0 {
@@ -341,7 +341,8 @@ async fn patch(
         let [a, b, c, d, ..] = call.secret("sign-in epoch", "")?;
         changes.set("sign_in_epoch", Some(u32::from_be_bytes([a, b, c, d])));
     }
-    let request = DocumentRequest::patch::<Staff>(id.uid(), &changes.done(check)?);
+    let changes = changes.not_empty(&mut check, "");
+    let request = DocumentRequest::patch::<Staff>(id.uid(), &check.done(changes)?);
     let written = write_expected(&call, None, request, Some(&expected)).await?;
     let document = written_document(&written)?;
     let view = ChangedStaffView { staff: DocumentView::new(document, written.index)?, api_keys, reset_customers };

@@ -4,9 +4,9 @@ use agora_actors::{Consistency, Written};
 use agora_api_base::{
     access::{auth::Access, identity},
     documents::{self, DocumentView},
-    endpoint::{Call, Endpoint, NoBody, OptionalBody, written_document},
+    endpoint::{Call, Endpoint, NoBody, OptionalValid, Valid, written_document},
     request::{
-        check::Check,
+        checked_body::{ValidFields, apply},
         headers::{self, Reading},
         inputs::FreeText,
         parameters,
@@ -105,6 +105,7 @@ async fn approve(call: Call, id: DocumentId<WalletCredit>, _: NoBody) -> ApiResu
     show_written(&call.write(DocumentRequest::perform::<WalletCredit>(id.uid(), &CreditReview::Approve { by })).await?)
 }
 
+#[apply(ValidFields)]
 #[derive(Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct CreditRejection {
@@ -114,11 +115,9 @@ struct CreditRejection {
 async fn reject(
     call: Call,
     id: DocumentId<WalletCredit>,
-    OptionalBody(given): OptionalBody<CreditRejection>,
+    Valid(given): OptionalValid<CreditRejection>,
 ) -> ApiResult<Json<WalletCreditView>> {
-    let mut check = Check::default();
-    let reason = check.read("/reason", given.reason.unwrap_or_default());
-    let review = CreditReview::Reject { by: call.principal().public_name(), reason: check.done(reason)? };
+    let review = CreditReview::Reject { by: call.principal().public_name(), reason: given.reason.unwrap_or_default() };
     show_written(&call.write(DocumentRequest::perform::<WalletCredit>(id.uid(), &review)).await?)
 }
 

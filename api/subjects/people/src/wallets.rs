@@ -3,15 +3,15 @@
 use agora_api_base::{
     access::{auth::Access, permissions::OpenTo},
     documents,
-    endpoint::{Call, Endpoint, SentBody, odd_answer},
+    endpoint::{Call, Endpoint, Valid, odd_answer},
     request::{
-        check::Check,
+        checked_body::{ValidFields, apply},
         headers::{self, Reading},
         inputs::FreeText,
     },
     response::{
         money::{GivenMoney, MoneyView},
-        problem::{ApiResult, FieldError, Problem},
+        problem::{ApiResult, Problem},
         schema::{about, currency},
         text::Text,
         typed::{Json, OrPending},
@@ -49,23 +49,13 @@ fn parameter(name: &str) -> Option<Value> {
     })
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct WalletAdjustment {
+struct WalletAdjustment {
     /// Positive for a credit, negative for a withdrawal. Must not be zero.
     amount: GivenMoney<{ -AMOUNT_MINOR_MAX }>,
     reason: Option<FreeText>,
-}
-
-impl WalletAdjustment {
-    /// # Errors
-    /// 400 with all errors of the body.
-    pub fn into_command(self, account: AccountId) -> ApiResult<Command> {
-        let mut check = Check::default();
-        let amount = check.read("/amount", self.amount);
-        let reason = check.read("/reason", self.reason.unwrap_or_default());
-        Ok(check.done(amount.zip(reason).map(|(amount, reason)| Command::AdjustWallet { account, amount, reason }))?)
-    }
 }
 
 /// Money of an account in one currency.
@@ -154,20 +144,17 @@ async fn read(call: Call) -> ApiResult<Json<AccountWalletView>> {
 
 async fn adjust(
     call: Call,
-    sent: ApiResult<SentBody<WalletAdjustment>>,
+    body: ApiResult<Valid<WalletAdjustment>>,
 ) -> ApiResult<OrPending<Json<AccountWalletView>, WalletCreditView>> {
-    let id = call.account_id()?;
-    let command = sent?.parse()?.into_command(id)?;
-    let Command::AdjustWallet { amount, .. } = &command else {
-        return Err(Problem::invalid(FieldError::body("", "INVALID", "not an adjustment of a wallet")));
-    };
-    let currency = amount.currency;
+    let account = call.account_id()?;
+    let Valid(given) = body?;
+    let command = Command::AdjustWallet { account, amount: given.amount, reason: given.reason.unwrap_or_default() };
     let written = call.write(command).await?;
     if let Answer::Document(_) = &written.answer {
         let location = documents::location::<WalletCredit>(&written, wallet_credits::PATH)?;
         return Ok(OrPending::Pending(wallet_credits::show_written(&written)?.at(location)));
     }
     let Answer::Account(account) = &written.answer else { return Err(odd_answer(&written)) };
-    let reply = Json::new(&AccountWalletView::new(account, Some(currency), written.index));
+    let reply = Json::new(&AccountWalletView::new(account, Some(given.amount.currency), written.index));
     Ok(OrPending::Done(reply.version(account.version).written(&written)))
 }

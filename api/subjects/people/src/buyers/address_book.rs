@@ -3,8 +3,11 @@
 
 use agora_api_base::{
     access::auth::Access,
-    endpoint::{Call, Endpoint, JsonBody, written_document},
-    request::{check::Check, headers::Reading},
+    endpoint::{Call, Endpoint, Valid, written_document},
+    request::{
+        checked_body::{ValidFields, apply},
+        headers::Reading,
+    },
     response::{
         problem::ApiResult,
         schema::{about, string},
@@ -64,6 +67,7 @@ fn parameter(name: &str) -> Option<Value> {
     (name == "address_id").then(|| about(string(), "The `id` of a saved address."))
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct AddressToSave {
@@ -108,12 +112,10 @@ async fn read(call: Call) -> ApiResult<Json<AddressBookView>> {
 
 async fn save<const STATUS: u16>(
     call: Call,
-    JsonBody(given): JsonBody<AddressToSave>,
+    Valid(given): Valid<AddressToSave>,
 ) -> ApiResult<TypedReply<AddressBookView, STATUS>> {
-    let mut check = Check::default();
-    let address = check.read("/address", given.address);
-    let (address, id) =
-        (Box::new(check.done(address)?), [ONE, ONE_FOR_STAFF].contains(&call.route()).then(|| address_id(&call)));
+    let address = Box::new(given.address);
+    let id = [ONE, ONE_FOR_STAFF].contains(&call.route()).then(|| address_id(&call));
     if call.caller.is_buyer() {
         call.check_address(&address).await?;
     }

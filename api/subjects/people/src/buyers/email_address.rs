@@ -13,14 +13,18 @@ use agora_api_base::{
         mail_links::{LinkPurpose, holder_of},
         person::session_ended,
     },
-    endpoint::{Call, Endpoint, JsonBody, NoBody, written_document},
+    endpoint::{Call, Endpoint, JsonBody, NoBody, Valid, written_document},
     kinds::{Addressee, Notification, Scene},
-    request::{body::Nothing, check::Check},
+    request::{
+        body::Nothing,
+        checked_body::{ValidFields, apply},
+        inputs::Plain,
+    },
     response::{
         problem::{ApiResult, Code, Details, FieldError, Problem},
         typed::{Accepted, Json},
     },
-    shared::buyers::{cart_access::check_not_disabled, check_buyer_email},
+    shared::buyers::cart_access::check_not_disabled,
 };
 use agora_domain::{
     Command,
@@ -36,6 +40,7 @@ use serde_json::json;
 use super::profile::{ProfileView, own_customer};
 use crate::{
     buyers::registration::SignedInCustomerView,
+    inputs::BuyerEmail,
     mails::{Mails, accepted_mail, busy_account},
     session_steps::{begin, confirm_customer},
 };
@@ -65,14 +70,15 @@ pub struct MailLink {
     pub token: String,
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct EmailChange {
     /// The new address, which gets the link.
-    email: String,
+    email: BuyerEmail,
     /// Required if the customer has a password. Other customers must have signed in within ten
     /// minutes.
-    current_password: Option<String>,
+    current_password: Option<Plain<String>>,
 }
 
 /// Stores an e-mail within the limit of its mailbox, together with a change of the customer.
@@ -128,10 +134,9 @@ async fn verify(call: Call, JsonBody(link): JsonBody<MailLink>) -> ApiResult<Jso
 }
 
 /// Whether the new address is taken or blocked is told only to somebody who has its link.
-async fn request_change(call: Call, JsonBody(given): JsonBody<EmailChange>) -> ApiResult<Accepted<Nothing>> {
-    let mut check = Check::default();
-    let email = check_buyer_email(&mut check, &given.email);
-    let (email, id) = (check.done(email)?, call.caller.person()?);
+async fn request_change(call: Call, Valid(given): Valid<EmailChange>) -> ApiResult<Accepted<Nothing>> {
+    let email = given.email;
+    let id = call.caller.person()?;
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     let mails = Mails::new(&call.api, &view)?;
     let customer = view.stored::<Customer>(id)?.ok_or_else(session_ended)?;

@@ -1,13 +1,15 @@
 //! `/config/levels`: the levels of customers, and the growth points that they need.
 
+use std::fmt;
+
 use agora_api_base::{
-    documents::{FieldChanges, only_document},
+    documents::only_document,
     endpoint::Endpoint,
     request::{
         check::Check,
-        inputs::{Label, List, Omittable, Ranged, UpperCode},
+        checked_body::{Patch, apply},
+        inputs::{Label, List, Omittable, Ranged, Unchecked, UpperCode},
     },
-    response::problem::ApiResult,
 };
 use agora_domain::{
     ErrorText,
@@ -29,17 +31,18 @@ pub fn endpoints() -> Vec<Endpoint> {
         only_document::read::<CustomerLevels>(PATH, "getCustomerLevels")
             .needs(Permission::SettingsRead)
             .about("Returns the levels of customers."),
-        only_document::patch::<CustomerLevels, _>(PATH, "changeCustomerLevels", LevelsPatch::into_changes)
+        only_document::patch::<CustomerLevels, LevelsPatch>(PATH, "changeCustomerLevels")
             .needs(Permission::SettingsWrite)
             .about("Replaces the levels or the rate of growth points, if `If-Match` names their version."),
     ]
 }
 
+#[apply(Patch)]
 #[derive(Default, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 #[schemars(rename = "CustomerLevelsPatch")]
 struct LevelsPatch {
-    levels: Omittable<List<LevelBody, LEVELS_MAX>>,
+    levels: Omittable<GivenLevels>,
     growth_per_unit: Omittable<Ranged<u32, 0, GROWTH_PER_UNIT_MAX>>,
 }
 
@@ -53,39 +56,35 @@ struct LevelBody {
     min_growth: Option<Ranged<u64, 0, LEVEL_GROWTH_MAX>>,
 }
 
-impl LevelsPatch {
-    fn into_changes(self) -> ApiResult<FieldChanges> {
-        let (mut check, mut changes) = (Check::default(), FieldChanges::default());
-        changes.set("levels", self.levels.0.map(|levels| read_levels(&mut check, levels.0)));
-        changes.read(&mut check, "growth_per_unit", self.growth_per_unit);
-        changes.done(check)
-    }
-}
+#[derive(Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline)]
+struct GivenLevels(List<LevelBody, LEVELS_MAX>);
 
-fn read_levels(check: &mut Check, given: Vec<LevelBody>) -> Vec<CustomerLevel> {
-    let mut levels: Vec<CustomerLevel> = Vec::new();
-    if given.len() > LEVELS_MAX {
-        let message = ErrorText::new("must have at most {max} levels, has {count}");
-        check.wrong("/levels", "TOO_MANY", message.with("max", LEVELS_MAX).with("count", given.len()));
-        return levels;
-    }
-    for (row, LevelBody { code, name, min_growth }) in given.into_iter().enumerate() {
-        check.read(format_args!("/levels/{row}/code"), code.clone());
-        let name = check.value(format_args!("/levels/{row}/name"), name);
-        let min_growth = check.value(format_args!("/levels/{row}/min_growth"), min_growth);
-        for (field, is_repeated) in [
-            ("code", levels.iter().any(|other| other.code == code.0)),
-            ("min_growth", min_growth.is_some() && levels.iter().any(|other| other.min_growth == min_growth)),
-        ] {
-            if is_repeated {
-                check.wrong(
-                    format_args!("/levels/{row}/{field}"),
-                    "INVALID",
-                    "must differ from that of every other level",
-                );
-            }
+impl Unchecked for GivenLevels {
+    type Valid = Vec<CustomerLevel>;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<Vec<CustomerLevel>> {
+        let List(given) = self.0;
+        if given.len() > LEVELS_MAX {
+            let message = ErrorText::new("must have at most {max} levels, has {count}");
+            check.wrong(at, "TOO_MANY", message.with("max", LEVELS_MAX).with("count", given.len()));
+            return None;
         }
-        levels.push(CustomerLevel { code: code.0, name, min_growth });
+
+        let mut levels: Vec<CustomerLevel> = Vec::new();
+        for (row, LevelBody { code, name, min_growth }) in given.into_iter().enumerate() {
+            check.read(format_args!("{at}/{row}/code"), code.clone());
+            let name = check.value(format_args!("{at}/{row}/name"), name);
+            let min_growth = check.value(format_args!("{at}/{row}/min_growth"), min_growth);
+
+            let message = "must differ from that of every other level";
+            let is_new_code = levels.iter().all(|other| other.code != code.0);
+            check.require(is_new_code, format_args!("{at}/{row}/code"), message);
+            let is_new_growth = min_growth.is_none() || levels.iter().all(|other| other.min_growth != min_growth);
+            check.require(is_new_growth, format_args!("{at}/{row}/min_growth"), message);
+            levels.push(CustomerLevel { code: code.0, name, min_growth });
+        }
+        Some(levels)
     }
-    levels
 }

@@ -10,14 +10,17 @@ use agora_api_base::{
     },
     endpoint::{Call, Endpoint, NoBody, SentBody},
     kinds::{Notification, Scene},
-    request::{body::Nothing, check::Check, inputs::GivenOrder},
+    request::{
+        body::Nothing,
+        checked_body::{ValidFields, apply},
+        inputs::{GivenOrder, Plain},
+    },
     response::{
         money::MoneyView,
         problem::{ApiResult, Code, Problem},
         time::Time,
         typed::{Accepted, Json},
     },
-    shared::buyers::check_buyer_email,
 };
 use agora_domain::{
     AccountId, Order, OrderId,
@@ -32,7 +35,10 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::email_address::MailLink;
-use crate::mails::{Mails, accepted_mail};
+use crate::{
+    inputs::BuyerEmail,
+    mails::{Mails, accepted_mail},
+};
 
 /// Maximum number of a buyer's newest orders that are listed, or searched for a short number.
 const ORDERS_MAX: usize = 100;
@@ -52,15 +58,16 @@ pub fn endpoints() -> Vec<Endpoint> {
     ]
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct OrderLinkRequest {
     /// The response is the same whether or not the shop knows it.
-    email: String,
+    email: BuyerEmail,
     /// The whole number or its short form. Without it, the link leads to a guest's newest orders.
     #[serde(default)]
     #[schemars(transform = form::optional)]
-    order_no: String,
+    order_no: Plain<String>,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -119,14 +126,12 @@ pub fn link_to_orders(
 
 async fn send_link(call: Call, sent: ApiResult<SentBody<OrderLinkRequest>>) -> ApiResult<Accepted<Nothing>> {
     call.count_write()?;
-    let given = sent?.parse()?;
-    let mut check = Check::default();
-    let email = check_buyer_email(&mut check, &given.email);
-    let (email, number) = (check.done(email)?, bare_number(&given.order_no));
+    let given = sent?.valid()?;
+    let number = bare_number(&given.order_no);
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     let mails = Mails::new(&call.api, &view)?;
     for registration in [Registration::Guest, Registration::Registered] {
-        let Some(document) = view.document_by_code::<Customer>(&registration.code(&email))? else { continue };
+        let Some(document) = view.document_by_code::<Customer>(&registration.code(&given.email))? else { continue };
         let customer: Customer = document.read()?;
         let Some(mail) = link_to_orders(&mails, &view, &customer, &number)? else { continue };
         let only_order = mail.order_id.filter(|_| mail.detail.is_none());

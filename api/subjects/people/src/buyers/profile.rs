@@ -158,7 +158,7 @@ async fn read(call: Call) -> ApiResult<Json<ProfileView>> {
 async fn patch(call: Call, JsonBody(given): JsonBody<ProfilePatch>) -> ApiResult<Json<ProfileView>> {
     let known = call.storable_languages(given.language.0.as_slice()).await?;
     let (mut check, mut changes) = (Check::default(), FieldChanges::default());
-    changes.read(&mut check, "name", given.name);
+    changes.read(&mut check, "", "name", given.name);
     let rules = call.api.shop.rules()?;
     changes.set("phone", given.phone.0.map(|phone| check_phone(&mut check, &rules, &phone)));
     if let Some(language) = given.language.0 {
@@ -169,7 +169,8 @@ async fn patch(call: Call, JsonBody(given): JsonBody<ProfilePatch>) -> ApiResult
     changes.set("accepts_sms_marketing", given.accepts_sms_marketing.0);
     let fields = given.fields.0.unwrap_or_default();
     changes.set("fields", fields.patch());
-    let changes = changes.done(check)?;
+    let changes = changes.not_empty(&mut check, "");
+    let changes = check.done(changes)?;
     customer_fields::check_change(&call, Some(call.caller.person()?), &fields).await?;
     let view = call.api.shop.read_local()?;
     let written = call.write(DocumentRequest::patch::<Customer>(call.caller.person()?, &changes)).await?;

@@ -7,9 +7,13 @@ use agora_api_base::{
         identity::{read, read_session},
         person::session_ended,
     },
-    endpoint::{Call, Endpoint, JsonBody, SentBody, written_document},
+    endpoint::{Call, Endpoint, SentBody, Valid, written_document},
     kinds::Scene,
-    request::{check::Check, inputs::GivenPassword},
+    request::{
+        check::Check,
+        checked_body::{ValidFields, apply},
+        inputs::GivenPassword,
+    },
     response::{
         problem::{ApiResult, Code, Problem},
         typed::{Created, Json},
@@ -86,6 +90,7 @@ struct NewCustomer {
     fields: Option<GivenValues>,
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct FirstPassword {
@@ -186,11 +191,9 @@ async fn sign_in(mut call: Call, sent: ApiResult<SentBody<Credentials>>) -> ApiR
 
 async fn set_first_password(
     mut call: Call,
-    JsonBody(given): JsonBody<FirstPassword>,
+    Valid(given): Valid<FirstPassword>,
 ) -> ApiResult<Json<SignedInCustomerView>> {
-    let mut check = Check::default();
-    let password = check.read("/new_password", given.new_password);
-    let (password, id) = (check.done(password)?, call.caller.person()?);
+    let id = call.caller.person()?;
     let stored = read(&call.api, Consistency::Linearizable, None).await?.stored::<Customer>(id)?;
     let stored = stored.ok_or_else(session_ended)?;
     if !stored.needs_password() {
@@ -198,7 +201,7 @@ async fn set_first_password(
         return Err(Problem::new(Code::InvalidTransition, detail));
     }
     confirm_customer(&call, None).await?;
-    let action = CustomerAction::SetPassword { password_hash: salted_hash(&call, password).await? };
+    let action = CustomerAction::SetPassword { password_hash: salted_hash(&call, given.new_password).await? };
     let written = call.write_once(stored.request(&action)).await;
     let customer = written_document(&written.map_err(busy_account)?)?.read()?;
     begin::<Customer>(&mut call, id, customer).await

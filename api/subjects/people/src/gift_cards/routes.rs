@@ -3,11 +3,12 @@
 use agora_actors::ReadView;
 use agora_api_base::{
     access::auth::Access,
-    documents::{self, DocumentView, FieldChanges},
-    endpoint::{Call, Endpoint, JsonBody, written_document},
+    documents::{self, DocumentView},
+    endpoint::{Call, Endpoint, JsonBody, Valid, written_document},
     request::{
         body::Nothing,
         check::Check,
+        checked_body::{Checked, CheckedRule, Patch, ValidFields, apply},
         headers::Reading,
         inputs::{FreeText, GivenEmail, GivenTime, Omittable, Ranged},
     },
@@ -23,6 +24,7 @@ use agora_api_base::{
 use agora_domain::{
     Document,
     document::{DocumentId, DocumentRequest, ListKey},
+    id::PrefixedId,
     money::AMOUNT_MINOR_MAX,
     order::GiftCardObstacle,
     payments::{GiftCard, GiftCardAction, GiftCardSource},
@@ -37,6 +39,8 @@ use super::movements::{GiftCardMovement, movements};
 
 const ALL: &str = "/api/v2/gift-cards";
 const ONE: &str = "/api/v2/gift-cards/{gift_card_id}";
+const ADJUST: &str = "/api/v2/gift-cards/{gift_card_id}/adjust";
+const RESEND: &str = "/api/v2/gift-cards/{gift_card_id}/resend";
 
 type GivenNote = FreeText<{ GiftCard::NOTE_CHARS_MAX }>;
 
@@ -56,13 +60,13 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get(ONE, Access::Shop, "getGiftCard", read)
             .needs(CustomersRead)
             .about("Returns a gift card with its balance and its movements."),
-        documents::patch::<GiftCard, _>(ONE, "changeGiftCard", GiftCardPatch::into_changes)
+        documents::patch::<GiftCard, GiftCardPatch>(ONE, "changeGiftCard")
             .needs(WalletsWrite)
             .about("Disables or enables a gift card, or changes its expiry or its note."),
-        documents::perform::<GiftCard, _>("/api/v2/gift-cards/{gift_card_id}/adjust", "adjustGiftCard", adjustment)
+        documents::perform::<GiftCard, GiftCardAdjustment>(ADJUST, "adjustGiftCard", adjustment)
             .needs(WalletsWrite)
             .about("Adds an amount to a gift card, or takes it off if it is negative."),
-        documents::perform::<GiftCard, _>("/api/v2/gift-cards/{gift_card_id}/resend", "resendGiftCard", resending)
+        Endpoint::write(Method::POST, RESEND, "resendGiftCard", resend)
             .needs(WalletsWrite)
             .about("Sends the code of a gift card to its buyer or its recipient again."),
     ]
@@ -126,6 +130,7 @@ async fn balance(call: Call, JsonBody(given): JsonBody<GiftCardCode>) -> ApiResu
     Ok(Json::new(&GiftCardBalance::of(&call.api, &view, &stored)?))
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewGiftCard {
@@ -144,13 +149,13 @@ struct IssuedGiftCard {
     code: String,
 }
 
-async fn issue(call: Call, JsonBody(given): JsonBody<NewGiftCard>) -> ApiResult<Created<IssuedGiftCard>> {
-    let mut check = Check::default();
-    let expires_at = check.value("/expires_at", given.expires_at);
-    let email = check.value("/email", given.email);
-    let note = check.value("/note", given.note).unwrap_or_default();
-    let amount = check.read("/amount", given.amount);
-    let card = GiftCard { expires_at, email, note, ..GiftCard::new(GiftCardSource::Issued, check.done(amount)?) };
+async fn issue(call: Call, Valid(given): Valid<NewGiftCard>) -> ApiResult<Created<IssuedGiftCard>> {
+    let card = GiftCard {
+        expires_at: given.expires_at,
+        email: given.email,
+        note: given.note.unwrap_or_default(),
+        ..GiftCard::new(GiftCardSource::Issued, given.amount)
+    };
 
     // A retry draws another code, and gets the stored card with the first one.
     let key = call.key(&DocumentRequest::create(&card).into())?;
@@ -165,6 +170,7 @@ async fn issue(call: Call, JsonBody(given): JsonBody<NewGiftCard>) -> ApiResult<
     Ok(reply.version(document.version).written(&written))
 }
 
+#[apply(Patch)]
 #[derive(Default, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 #[schemars(extend("minProperties" = 1))]
@@ -174,17 +180,7 @@ struct GiftCardPatch {
     note: Omittable<GivenNote>,
 }
 
-impl GiftCardPatch {
-    fn into_changes(self) -> ApiResult<FieldChanges> {
-        let mut check = Check::default();
-        let mut changes = FieldChanges::default();
-        changes.set("disabled", self.disabled.0);
-        changes.read(&mut check, "expires_at", self.expires_at);
-        changes.read(&mut check, "note", self.note);
-        changes.done(check)
-    }
-}
-
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct GiftCardAdjustment {
@@ -194,16 +190,16 @@ struct GiftCardAdjustment {
     reason: Option<GivenNote>,
 }
 
-fn adjustment(given: GiftCardAdjustment) -> ApiResult<GiftCardAction> {
-    let mut check = Check::default();
-    let reason = check.value("/reason", given.reason).unwrap_or_default();
-    let minor = check.read("/amount_minor", given.amount_minor);
-    if minor == Some(0) {
-        check.wrong("/amount_minor", "INVALID", "must not be zero");
+impl CheckedRule for GiftCardAdjustment {
+    fn check_rules(&self, check: &mut Check) {
+        check.require(self.amount_minor.0.0 != Some(0), "/amount_minor", "must not be zero");
     }
-    Ok(GiftCardAction::Adjust { amount_minor: check.done(minor)?, reason })
 }
 
-fn resending(Nothing {}: Nothing) -> ApiResult<GiftCardAction> {
-    Ok(GiftCardAction::Resend)
+fn adjustment(given: Checked<GiftCardAdjustment>) -> GiftCardAction {
+    GiftCardAction::Adjust { amount_minor: given.amount_minor, reason: given.reason.unwrap_or_default() }
+}
+
+async fn resend(call: Call, id: DocumentId<GiftCard>, _: JsonBody<Nothing>) -> ApiResult<Json<DocumentView<GiftCard>>> {
+    documents::shown(&call.write(DocumentRequest::perform::<GiftCard>(id.uid(), &GiftCardAction::Resend)).await?)
 }

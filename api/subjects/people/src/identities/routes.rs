@@ -3,9 +3,12 @@
 use agora_actors::Consistency;
 use agora_api_base::{
     access::{auth::Access, identity::read},
-    endpoint::{Call, Endpoint, SentBody},
+    endpoint::{Call, Endpoint, SentBody, ValidBody},
     kinds::SmsChallenge,
-    request::check::Check,
+    request::{
+        checked_body::{Checked, ValidFields, apply},
+        inputs::Plain,
+    },
     response::{
         problem::{ApiResult, Code},
         typed::{Accepted, Json},
@@ -85,47 +88,50 @@ struct SmsCodeRequest {
     phone: String,
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct SmsSignIn {
     /// A mobile number in one of `sms_countries`.
-    phone: String,
+    phone: Plain<String>,
     /// The six digits of the latest SMS.
-    code: String,
+    code: Plain<String>,
     /// From the request for the code. It gives two more tries, which strangers cannot use up.
-    challenge: Option<String>,
+    challenge: Option<Plain<String>>,
     /// The name of a new account.
     name: Option<TypedLabel>,
     /// Binds a customer who has no agent yet. It never prevents the sign-in: `invitation` in the
     /// response has the result.
-    invite_code: Option<String>,
+    invite_code: Option<Plain<String>>,
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct WechatSignIn {
     /// From `wx.login` in a mini program, or from the address to which WeChat has returned.
-    code: String,
+    code: Plain<String>,
     /// Default: the first mini program, or in a browser the first official account.
-    app_id: Option<String>,
+    app_id: Option<Plain<String>>,
     /// From the address to which WeChat has returned. A mini program omits it.
-    state: Option<String>,
+    state: Option<Plain<String>>,
     /// The name of a new account.
     name: Option<TypedLabel>,
     /// Binds a customer who has no agent yet. It never prevents the sign-in: `invitation` in the
     /// response has the result.
-    invite_code: Option<String>,
+    invite_code: Option<Plain<String>>,
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct AlipaySignIn {
     /// From `my.getAuthCode`, with the scope `auth_base`.
-    code: String,
+    code: Plain<String>,
     /// The name of a new account.
     name: Option<TypedLabel>,
     /// Binds a customer who has no agent yet. `invitation` in the response has the result.
-    invite_code: Option<String>,
+    invite_code: Option<Plain<String>>,
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -201,46 +207,41 @@ async fn request_code(call: Call, sent: ApiResult<SentBody<SmsCodeRequest>>) -> 
 }
 
 /// A code works once, so all that can reject a request comes before its use.
-fn checked_name(call: &Call, name: Option<TypedLabel>) -> ApiResult<Option<String>> {
-    let mut check = Check::default();
-    let name = check.read("/name", name);
-    let name = check.done(name)?;
+fn checked_sign_in<B: ValidBody>(call: &Call, sent: ApiResult<SentBody<B>>) -> ApiResult<Checked<B>> {
+    call.count_write()?;
+    let given = sent?.valid()?;
     call.require_level(AUDIT_LEVEL)?;
-    Ok(name)
+    Ok(given)
 }
 
 async fn sign_in_by_sms(mut call: Call, sent: ApiResult<SentBody<SmsSignIn>>) -> ApiResult<Json<SignedInCustomerView>> {
-    call.count_write()?;
-    let SmsSignIn { phone, code, challenge, name, invite_code } = sent?.parse()?;
-    let name = checked_name(&call, name)?;
-    let proven = prove_phone(&call, &phone, &code, challenge.as_deref()).await?;
+    let given = checked_sign_in(&call, sent)?;
+    let proven = prove_phone(&call, &given.phone, &given.code, given.challenge.as_deref()).await?;
     let cookie = known_browser_cookie(&call, &proven.subject);
-    let user = ProvenUser { identities: vec![proven], name, verified_email: None };
-    Ok(sign_in(&mut call, &user, invite_code).await?.cookie(cookie))
+    let user = ProvenUser { identities: vec![proven], name: given.name, verified_email: None };
+    Ok(sign_in(&mut call, &user, given.invite_code).await?.cookie(cookie))
 }
 
 async fn sign_in_by_wechat(
     mut call: Call,
     sent: ApiResult<SentBody<WechatSignIn>>,
 ) -> ApiResult<Json<SignedInCustomerView>> {
-    call.count_write()?;
-    let WechatSignIn { code, app_id, state, name, invite_code } = sent?.parse()?;
-    let name = checked_name(&call, name)?;
-    let (openid, unionid) = prove_user(&call, &WechatCode { code, app_id, state }).await?;
+    let given = checked_sign_in(&call, sent)?;
+    let code = WechatCode { code: given.code, app_id: given.app_id, state: given.state };
+    let (openid, unionid) = prove_user(&call, &code).await?;
     let identities = [openid].into_iter().chain(unionid).collect();
-    sign_in(&mut call, &ProvenUser { identities, name, verified_email: None }, invite_code).await
+    sign_in(&mut call, &ProvenUser { identities, name: given.name, verified_email: None }, given.invite_code).await
 }
 
 async fn sign_in_by_alipay(
     mut call: Call,
     sent: ApiResult<SentBody<AlipaySignIn>>,
 ) -> ApiResult<Json<SignedInCustomerView>> {
-    call.count_write()?;
-    let AlipaySignIn { code, name, invite_code } = sent?.parse()?;
-    let name = checked_name(&call, name)?.or_else(|| Some(ALIPAY_NAME.to_owned()));
+    let given = checked_sign_in(&call, sent)?;
+    let name = given.name.or_else(|| Some(ALIPAY_NAME.to_owned()));
 
-    let identities = prove_alipay_user(&mut call, &code).await?;
-    sign_in(&mut call, &ProvenUser { identities, name, verified_email: None }, invite_code).await
+    let identities = prove_alipay_user(&mut call, &given.code).await?;
+    sign_in(&mut call, &ProvenUser { identities, name, verified_email: None }, given.invite_code).await
 }
 
 pub async fn sign_in(

@@ -101,9 +101,9 @@ fn without_secrets(_: &Call, settings: SignInSettings) -> SignInSettings {
 
 fn changes(call: &Call, given: SignInSettingsPatch) -> ApiResult<FieldChanges> {
     let (mut check, mut changes) = (Check::default(), FieldChanges::default());
-    changes.read(&mut check, "sms_per_number_per_day", given.sms_per_number_per_day);
-    changes.read(&mut check, "sms_per_network_per_hour", given.sms_per_network_per_hour);
-    changes.read(&mut check, "sms_per_day", given.sms_per_day);
+    changes.read(&mut check, "", "sms_per_number_per_day", given.sms_per_number_per_day);
+    changes.read(&mut check, "", "sms_per_network_per_hour", given.sms_per_network_per_hour);
+    changes.read(&mut check, "", "sms_per_day", given.sms_per_day);
     changes.set("sms_abuse_limited", given.sms_abuse_limited.0);
     if let Some(countries) = given.sms_countries.0 {
         let List(countries) = check_length(&mut check, "/sms_countries", countries);
@@ -130,7 +130,8 @@ fn changes(call: &Call, given: SignInSettingsPatch) -> ApiResult<FieldChanges> {
         changes.set("alipay_app", Some(app));
     }
     changes.set("encrypted_keys", has_apps.then_some(encrypted));
-    changes.done(check)
+    let changes = changes.not_empty(&mut check, "");
+    Ok(check.done(changes)?)
 }
 
 /// Returns the patch of the app, and its encrypted private key.
