@@ -6,8 +6,13 @@ use agora_actors::ReadView;
 use agora_api_base::{
     access::{auth::Access, permissions::OpenTo},
     documents::{self, json_text},
-    endpoint::{Call, Endpoint, OptionalBody, written_document},
-    request::{check::Check, headers::Reading, inputs::FreeText, parameters},
+    endpoint::{Call, Endpoint, OptionalValid, Valid, written_document},
+    request::{
+        checked_body::{Checked, ValidFields, apply},
+        headers::Reading,
+        inputs::FreeText,
+        parameters,
+    },
     response::{
         page::PageView,
         problem::{ApiResult, Problem},
@@ -33,7 +38,7 @@ use crate::access::own_agent;
 
 pub(crate) fn endpoints() -> Vec<Endpoint> {
     let review_as = |path, operation, verdict: fn(SignOff) -> CommissionVerdict| {
-        let handler = move |call: Call, id: DocumentId<Commission>, OptionalBody(given): OptionalBody<VerdictBody>| {
+        let handler = move |call: Call, id: DocumentId<Commission>, Valid(given): OptionalValid<VerdictBody>| {
             review(call, id, given, verdict)
         };
         Endpoint::write(Method::POST, path, operation, handler).needs(Permission::AgentsWrite)
@@ -132,6 +137,7 @@ async fn read(call: Call, id: DocumentId<Commission>) -> ApiResult<Json<Commissi
     Ok(Json::new(&body).version(document.version).read(&view))
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "CommissionReview")]
@@ -142,12 +148,10 @@ struct VerdictBody {
 async fn review(
     call: Call,
     id: DocumentId<Commission>,
-    given: VerdictBody,
+    given: Checked<VerdictBody>,
     verdict: fn(SignOff) -> CommissionVerdict,
 ) -> ApiResult<Json<CommissionView>> {
-    let mut check = Check::default();
-    let note = check.read("/note", given.note.unwrap_or_default());
-    let verdict = verdict(SignOff { by: call.principal().public_name(), note: check.done(note)? });
+    let verdict = verdict(SignOff { by: call.principal().public_name(), note: given.note.unwrap_or_default() });
     // Read before the write, because no error may follow its success. It is needed only for names.
     let view = call.view(Reading::One).await?;
     documents::find(&view, id)?;

@@ -4,9 +4,9 @@ use agora_actors::{Consistency, Written};
 use agora_api_base::{
     access::{auth::Access, identity},
     documents::{self, DocumentView},
-    endpoint::{Call, Endpoint, JsonBody, NoBody, OptionalBody, written_document},
+    endpoint::{Call, Endpoint, NoBody, OptionalValid, Valid, written_document},
     request::{
-        check::Check,
+        checked_body::{ValidFields, apply},
         headers::{self, Reading},
         parameters,
     },
@@ -78,6 +78,7 @@ fn parameter(name: &str) -> Option<Value> {
     (name == "status_in").then(|| parameters::statuses(&CreditStatus::ALL.map(CreditStatus::as_str)))
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewBalanceAdjustment {
@@ -88,17 +89,12 @@ struct NewBalanceAdjustment {
 async fn adjust(
     call: Call,
     agent_id: DocumentId<Agent>,
-    JsonBody(given): JsonBody<NewBalanceAdjustment>,
+    Valid(given): Valid<NewBalanceAdjustment>,
 ) -> ApiResult<OrPending<Json<BalanceAdjustmentView>, BalanceAdjustmentView>> {
-    let mut check = Check::default();
-    let amount = check.read("/amount", given.amount);
-    let reason = check.value("/reason", given.reason);
-    let amount = check.done(amount)?;
-
     let adjustment = BalanceAdjustment {
         agent_id,
-        amount,
-        reason,
+        amount: given.amount,
+        reason: given.reason,
         status: CreditStatus::Requested,
         requested_by: call.requester().actor.to_string(),
         reviewed_by: None,
@@ -172,8 +168,9 @@ async fn approve(call: Call, id: DocumentId<BalanceAdjustment>, _: NoBody) -> Ap
 async fn reject(
     call: Call,
     id: DocumentId<BalanceAdjustment>,
-    OptionalBody(given): OptionalBody<PayoutReason>,
+    Valid(given): OptionalValid<PayoutReason>,
 ) -> ApiResult<Json<BalanceAdjustmentView>> {
-    let review = CreditReview::Reject { by: call.requester().actor.to_string(), reason: given.checked()? };
+    let reason = given.reason.unwrap_or_default();
+    let review = CreditReview::Reject { by: call.requester().actor.to_string(), reason };
     show_written(&call.write(DocumentRequest::perform::<BalanceAdjustment>(id.uid(), &review)).await?)
 }

@@ -3,9 +3,12 @@
 use agora_actors::ReadView;
 use agora_api_base::{
     access::auth::Access,
-    endpoint::{Call, Endpoint, JsonBody, written_document},
+    endpoint::{Call, Endpoint, Valid, written_document},
     paused::PausedWork,
-    request::{check::Check, headers::Reading},
+    request::{
+        checked_body::{ValidFields, apply},
+        headers::Reading,
+    },
     response::{
         problem::{ApiResult, Code, Problem},
         typed::Json,
@@ -69,22 +72,22 @@ async fn read(call: Call) -> ApiResult<Json<PayoutGuardView<'static>>> {
     Ok(show(&guard, lineage(&call)?, view.index()).read(&view))
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct PayoutResumption {
     note: NonBlankText,
 }
 
-async fn resume(call: Call, JsonBody(given): JsonBody<PayoutResumption>) -> ApiResult<Json<PayoutGuardView<'static>>> {
-    let mut check = Check::default();
-    let note = check.read("/note", given.note);
-    let (note, requester, lineage) = (check.done(note)?, call.requester(), lineage(&call)?);
+async fn resume(call: Call, Valid(given): Valid<PayoutResumption>) -> ApiResult<Json<PayoutGuardView<'static>>> {
+    let requester = call.requester();
+    let lineage = lineage(&call)?;
     // The shop's key counts as an owner, because it can appoint owners.
     if !requester.is_owner() && requester.actor != Actor::Shop {
         return Err(Problem::new(Code::Forbidden, "only an owner can resume payouts after a restore"));
     }
     let resumed_by = Some(requester.actor.to_string());
-    let guard = PayoutGuard { resumed_by, note: Some(note), ..PayoutGuard::allowing(lineage) };
+    let guard = PayoutGuard { resumed_by, note: Some(given.note), ..PayoutGuard::allowing(lineage) };
     let written = call.write(DocumentRequest::patch::<PayoutGuard>(PayoutGuard::KIND.only_id(), &guard)).await?;
     let guard: PayoutGuard = written_document(&written)?.read()?;
     Ok(show(&guard, lineage, written.index).written(&written))

@@ -1,5 +1,7 @@
 //! The request for a withdrawal, and the terms that its form shows.
 
+use std::fmt;
+
 use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
     access::{
@@ -8,11 +10,11 @@ use agora_api_base::{
         permissions::OpenTo,
     },
     documents::{self, json_text},
-    endpoint::{Call, Endpoint, JsonBody, node_rules::mock_refusal},
+    endpoint::{Call, Endpoint, Valid, node_rules::mock_refusal},
     request::{
         check::Check,
         headers::Reading,
-        inputs::{GivenId, Label},
+        inputs::{GivenId, Label, Unchecked},
     },
     response::{
         money::{GivenMoney, MoneyView},
@@ -211,9 +213,10 @@ struct WantedWithdrawal {
     same_account_as: Option<DocumentId<Withdrawal>>,
 }
 
-impl WithdrawalBody {
-    fn check(self) -> ApiResult<WantedWithdrawal> {
-        let mut check = Check::default();
+impl Unchecked for WithdrawalBody {
+    type Valid = WantedWithdrawal;
+
+    fn check(self, check: &mut Check, _: fmt::Arguments<'_>) -> Option<WantedWithdrawal> {
         let agent_id = check.value("/agent_id", self.agent_id);
         let amount = check.read("/amount", self.amount);
         let channel = WithdrawalChannel::ALL.into_iter().find(|one| self.channel.eq_ignore_ascii_case(one.as_str()));
@@ -256,13 +259,7 @@ impl WithdrawalBody {
                 "must be a valid IBAN, or an account number of digits, letters, spaces and hyphens",
             );
         }
-        Ok(check.done(amount.zip(channel).map(|(amount, channel)| WantedWithdrawal {
-            agent_id,
-            amount,
-            channel,
-            account,
-            same_account_as,
-        }))?)
+        Some(WantedWithdrawal { agent_id, amount: amount?, channel: channel?, account, same_account_as })
     }
 }
 
@@ -334,8 +331,7 @@ fn check_wechat_transfer(rules: &WithdrawalRules, wanted: &WantedWithdrawal) -> 
     Ok(check.done(Some(()))?)
 }
 
-async fn create(call: Call, JsonBody(given): JsonBody<WithdrawalBody>) -> ApiResult<Created<WithdrawalView>> {
-    let mut wanted = given.check()?;
+async fn create(call: Call, Valid(mut wanted): Valid<WithdrawalBody>) -> ApiResult<Created<WithdrawalView>> {
     let view = identity::read(&call.api, Consistency::Linearizable, None).await?;
     let (agent_id, agent) = match (wanted.agent_id, call.principal()) {
         (Some(id), _) => (id, visible_agent(&call, &view, id)?),

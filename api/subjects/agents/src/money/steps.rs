@@ -4,8 +4,11 @@ use agora_actors::Consistency;
 use agora_api_base::{
     access::{identity, permissions::OpenTo},
     documents,
-    endpoint::{Call, Endpoint, JsonBody, NoBody, OptionalBody},
-    request::{check::Check, inputs::FreeText},
+    endpoint::{Call, Endpoint, NoBody, OptionalValid, Valid},
+    request::{
+        checked_body::{ValidFields, apply},
+        inputs::FreeText,
+    },
     response::{
         problem::{ApiResult, Code, Problem},
         typed::Json,
@@ -67,21 +70,15 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
     ]
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct PayoutReason {
     /// Why it is rejected, or has failed.
-    reason: Option<FreeText>,
+    pub(super) reason: Option<FreeText>,
 }
 
-impl PayoutReason {
-    pub(super) fn checked(self) -> ApiResult<String> {
-        let mut check = Check::default();
-        let reason = check.read("/reason", self.reason.unwrap_or_default());
-        Ok(check.done(reason)?)
-    }
-}
-
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct PayoutReceipt {
@@ -91,27 +88,25 @@ struct PayoutReceipt {
 async fn reject(
     call: Call,
     id: DocumentId<Withdrawal>,
-    OptionalBody(given): OptionalBody<PayoutReason>,
+    Valid(given): OptionalValid<PayoutReason>,
 ) -> ApiResult<Json<WithdrawalView>> {
-    take_step(call, id, WithdrawalStep::Reject { reason: given.checked()? }).await
+    take_step(call, id, WithdrawalStep::Reject { reason: given.reason.unwrap_or_default() }).await
 }
 
 async fn mark_failed(
     call: Call,
     id: DocumentId<Withdrawal>,
-    OptionalBody(given): OptionalBody<PayoutReason>,
+    Valid(given): OptionalValid<PayoutReason>,
 ) -> ApiResult<Json<WithdrawalView>> {
-    take_step(call, id, WithdrawalStep::MarkFailed { reason: given.checked()? }).await
+    take_step(call, id, WithdrawalStep::MarkFailed { reason: given.reason.unwrap_or_default() }).await
 }
 
 async fn mark_paid(
     call: Call,
     id: DocumentId<Withdrawal>,
-    JsonBody(given): JsonBody<PayoutReceipt>,
+    Valid(given): Valid<PayoutReceipt>,
 ) -> ApiResult<Json<WithdrawalView>> {
-    let mut check = Check::default();
-    let reference = check.read("/reference", given.reference);
-    take_step(call, id, WithdrawalStep::MarkPaid { reference: check.done(reference)? }).await
+    take_step(call, id, WithdrawalStep::MarkPaid { reference: given.reference }).await
 }
 
 async fn take_step(call: Call, id: DocumentId<Withdrawal>, step: WithdrawalStep) -> ApiResult<Json<WithdrawalView>> {

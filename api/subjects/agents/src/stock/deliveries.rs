@@ -4,9 +4,9 @@ use agora_actors::ReadView;
 use agora_api_base::{
     access::{auth::Access, permissions::OpenTo},
     documents::{self, DocumentView, path_id, sorted_page_of},
-    endpoint::{Call, Endpoint, JsonBody, NoBody, OptionalBody, written_document},
+    endpoint::{Call, Endpoint, NoBody, OptionalValid, Valid, written_document},
     request::{
-        check::Check,
+        checked_body::{ValidFields, apply},
         headers::Reading,
         inputs::{FreeText, Label},
     },
@@ -96,6 +96,7 @@ impl AgentDeliveryView {
 }
 
 /// A sale that an agent delivers from the agent's own stock. It moves no money.
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "NewAgentDelivery")]
@@ -109,6 +110,7 @@ struct AgentDeliveryBody {
 }
 
 /// A field that is omitted keeps the value that the delivery has.
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "AgentDeliveryShipment")]
@@ -117,25 +119,22 @@ struct AgentShipmentBody {
     tracking_no: Option<Label<CODE_CHARS_MAX>>,
 }
 
-async fn create(call: Call, JsonBody(given): JsonBody<AgentDeliveryBody>) -> ApiResult<Created<AgentDeliveryView>> {
-    let mut check = Check::default();
-    let items = check.read("/items", given.items);
-    let recipient = check.value("/recipient", given.recipient);
-    let carrier = check.value("/carrier", given.carrier);
-    let tracking_no = check.value("/tracking_no", given.tracking_no);
-    let note = check.value("/note", given.note.unwrap_or_default());
-    let items = check.done(items)?;
+async fn create(call: Call, Valid(given): Valid<AgentDeliveryBody>) -> ApiResult<Created<AgentDeliveryView>> {
     let (agent, _) = agent_to_change(&call).await?;
-    let new = NewAgentDelivery { agent: agent.uid(), items, recipient, carrier, tracking_no, note };
+    let new = NewAgentDelivery {
+        agent: agent.uid(),
+        items: given.items,
+        recipient: given.recipient,
+        carrier: given.carrier,
+        tracking_no: given.tracking_no,
+        note: given.note.unwrap_or_default(),
+    };
     let (id, reply) = write(&call, AgentStockRequest::Deliver(Box::new(new))).await?;
     Ok(reply.at(format!("/api/v2/agents/{agent}/deliveries/{id}")))
 }
 
-async fn ship(call: Call, OptionalBody(given): OptionalBody<AgentShipmentBody>) -> ApiResult<Json<AgentDeliveryView>> {
-    let mut check = Check::default();
-    let carrier = check.value("/carrier", given.carrier);
-    let tracking_no = check.value("/tracking_no", given.tracking_no);
-    finish(&call, check.done(Some(AgentDeliveryStep::Ship { carrier, tracking_no }))?).await
+async fn ship(call: Call, Valid(given): OptionalValid<AgentShipmentBody>) -> ApiResult<Json<AgentDeliveryView>> {
+    finish(&call, AgentDeliveryStep::Ship { carrier: given.carrier, tracking_no: given.tracking_no }).await
 }
 
 async fn cancel(call: Call, _: NoBody) -> ApiResult<Json<AgentDeliveryView>> {

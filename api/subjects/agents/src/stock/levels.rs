@@ -4,9 +4,9 @@ use agora_actors::ReadView;
 use agora_api_base::{
     access::{auth::Access, permissions::OpenTo},
     documents::{self, DocumentView, sorted_page_of},
-    endpoint::{Call, Endpoint, JsonBody, written_document},
+    endpoint::{Call, Endpoint, Valid, written_document},
     request::{
-        check::Check,
+        checked_body::{ValidFields, apply},
         inputs::{FreeText, GivenId, Ranged},
         parameters,
         query::Query,
@@ -140,6 +140,7 @@ async fn movements(call: Call) -> ApiResult<Json<PageView<AgentMovementView>>> {
     .await
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "AgentStockCount")]
@@ -152,15 +153,15 @@ struct AgentCountBody {
     reason: Option<FreeText>,
 }
 
-async fn set(call: Call, JsonBody(given): JsonBody<AgentCountBody>) -> ApiResult<Json<AgentStockView>> {
-    let mut check = Check::default();
-    let sku = check.read("/sku_id", given.sku_id);
-    let quantity = check.read("/quantity", given.quantity);
-    let expected_quantity = check.value("/expected_quantity", given.expected_quantity);
-    let reason = check.value("/reason", given.reason.unwrap_or_default());
-    let (sku, quantity) = check.done(sku.zip(quantity))?;
+async fn set(call: Call, Valid(given): Valid<AgentCountBody>) -> ApiResult<Json<AgentStockView>> {
     let agent = agent_to_change(&call).await?.0.uid();
-    let count = AgentCount { agent, sku, quantity, expected_quantity, reason };
+    let count = AgentCount {
+        agent,
+        sku: given.sku_id,
+        quantity: given.quantity,
+        expected_quantity: given.expected_quantity,
+        reason: given.reason.unwrap_or_default(),
+    };
     let written = call.write(Command::AgentStock(Box::new(AgentStockRequest::Count(count)))).await?;
     let document = written_document(&written)?;
     // A retry gets the same bytes, so the response has no name, which may change.

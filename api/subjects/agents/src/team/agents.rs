@@ -4,12 +4,13 @@ use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
     access::{auth::Access, identity, permissions::OpenTo},
     documents,
-    endpoint::{Call, Endpoint, JsonBody, NoBody},
+    endpoint::{Call, Endpoint, NoBody, Valid},
     request::{
         check::Check,
+        checked_body::{CheckedRule, ValidFields, apply},
         fields::required,
         headers::{Expected, Reading},
-        inputs::{FreeText, GivenId, Label, Omittable, UpperCode},
+        inputs::{FreeText, GivenId, Label, Omittable, Plain, UpperCode},
         parameters,
     },
     response::{
@@ -81,6 +82,7 @@ fn parameter(name: &str) -> Option<Value> {
     })
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "NewAgent")]
@@ -102,16 +104,26 @@ enum AgentSwitch {
     Inactive,
 }
 
+#[apply(ValidFields)]
 #[derive(Default, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 struct AgentPatch {
     name: Omittable<Label<NAME_CHARS_MAX>>,
     tier: Omittable<Option<UpperCode<PRICE_CODE_CHARS_MAX>>>,
     /// `ACTIVE` also approves an application. An `INACTIVE` agent earns nothing on new orders.
-    status: Omittable<AgentSwitch>,
+    status: Omittable<Plain<AgentSwitch>>,
     reason: Option<FreeText>,
 }
 
+impl CheckedRule for AgentPatch {
+    fn check_rules(&self, check: &mut Check) {
+        if self.name.is_missing() && self.tier.is_missing() && self.status.is_missing() {
+            check.wrong("", "REQUIRED", "must have at least one of name, tier and status");
+        }
+    }
+}
+
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct AgentRejection {
@@ -119,6 +131,7 @@ struct AgentRejection {
     reason: NonBlankText,
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(extend("required" = ["parent_id"]))]
@@ -137,17 +150,13 @@ pub(super) fn new_code(call: &Call, subject: Uid) -> ApiResult<String> {
     Ok(Agent::new_code(&call.secret("invite code", &subject.to_string())?))
 }
 
-async fn create(call: Call, JsonBody(given): JsonBody<NewAgentBody>) -> ApiResult<Created<AgentView>> {
-    let mut check = Check::default();
-    let account = check.read("/customer_id", given.customer_id);
-    let name = check.value("/name", given.name);
-    let tier = check.value("/tier", given.tier);
-    let is_at_top = matches!(given.parent_id.0, Some(None));
-    let parent = check.value("/parent_id", given.parent_id).flatten().map(PrefixedId::uid);
-    let account = check.done(account)?;
+async fn create(call: Call, Valid(given): Valid<NewAgentBody>) -> ApiResult<Created<AgentView>> {
+    let account = given.customer_id;
+    let is_at_top = matches!(given.parent_id, Some(None));
+    let parent = given.parent_id.flatten().map(PrefixedId::uid);
     let (invite_code, by) = (new_code(&call, account.0)?, call.principal().public_name());
-    let agent = NewAgent { account, name, invite_code, parent, by };
-    show_created(&call, &call.write(team_command(TeamRequest::Appoint { agent, tier, is_at_top })).await?)
+    let agent = NewAgent { account, name: given.name, invite_code, parent, by };
+    show_created(&call, &call.write(team_command(TeamRequest::Appoint { agent, tier: given.tier, is_at_top })).await?)
 }
 
 async fn list(call: Call) -> ApiResult<Json<PageView<AgentView>>> {
@@ -190,20 +199,15 @@ async fn patch(
     call: Call,
     id: DocumentId<Agent>,
     expected: Expected,
-    JsonBody(given): JsonBody<AgentPatch>,
+    Valid(given): Valid<AgentPatch>,
 ) -> ApiResult<Json<AgentView>> {
-    let mut check = Check::default();
-    if given.name.0.is_none() && given.tier.0.is_none() && given.status.0.is_none() {
-        check.wrong("", "REQUIRED", "must have at least one of name, tier and status");
-    }
-    let name = check.value("/name", given.name);
-    let tier = check.value("/tier", given.tier).map(Option::unwrap_or_default);
-    let status = given.status.0.map(|status| match status {
+    let tier = given.tier.map(Option::unwrap_or_default);
+    let status = given.status.map(|status| match status {
         AgentSwitch::Active => AgentStatus::Active,
         AgentSwitch::Inactive => AgentStatus::Inactive,
     });
-    let reason = check.read("/reason", given.reason.unwrap_or_default());
-    let edit = AgentEdit { name, tier, status, by: call.principal().public_name(), reason: check.done(reason)? };
+    let reason = given.reason.unwrap_or_default();
+    let edit = AgentEdit { name: given.name, tier, status, by: call.principal().public_name(), reason };
     let command = |if_version| team_command(TeamRequest::Edit { agent: id.uid(), if_version, edit: edit.clone() });
     // The fingerprint contains the header, because a retry may find a newer version.
     let key = call.key(&command(Some(expected.fingerprint())))?;
@@ -218,29 +222,17 @@ async fn patch(
     show_written(&call, &call.write_under(key, command(if_version)).await?)
 }
 
-async fn reject(
-    call: Call,
-    id: DocumentId<Agent>,
-    JsonBody(given): JsonBody<AgentRejection>,
-) -> ApiResult<Json<AgentView>> {
-    let mut check = Check::default();
-    let reason = check.read("/reason", given.reason);
+async fn reject(call: Call, id: DocumentId<Agent>, Valid(given): Valid<AgentRejection>) -> ApiResult<Json<AgentView>> {
     let (status, by) = (Some(AgentStatus::Rejected), call.principal().public_name());
-    let edit = AgentEdit { name: None, tier: None, status, by, reason: check.done(reason)? };
+    let edit = AgentEdit { name: None, tier: None, status, by, reason: given.reason };
     let written = call.write(team_command(TeamRequest::Edit { agent: id.uid(), if_version: None, edit })).await?;
     show_written(&call, &written)
 }
 
-async fn move_agent(
-    call: Call,
-    id: DocumentId<Agent>,
-    JsonBody(given): JsonBody<AgentMove>,
-) -> ApiResult<Json<AgentView>> {
-    let mut check = Check::default();
-    let parent = check.value("/parent_id", given.parent_id).map(PrefixedId::uid);
-    let reason = check.read("/reason", given.reason.unwrap_or_default());
-    let request =
-        TeamRequest::Move { agent: id.uid(), parent, by: call.principal().public_name(), reason: check.done(reason)? };
+async fn move_agent(call: Call, id: DocumentId<Agent>, Valid(given): Valid<AgentMove>) -> ApiResult<Json<AgentView>> {
+    let parent = given.parent_id.map(PrefixedId::uid);
+    let reason = given.reason.unwrap_or_default();
+    let request = TeamRequest::Move { agent: id.uid(), parent, by: call.principal().public_name(), reason };
     show_written(&call, &call.write(team_command(request)).await?)
 }
 

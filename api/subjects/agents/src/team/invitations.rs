@@ -3,13 +3,13 @@
 use agora_actors::{Consistency, ReadView, Written};
 use agora_api_base::{
     access::{auth::Access, identity},
-    endpoint::{Call, Endpoint, JsonBody, OptionalBody, written_document},
+    endpoint::{Call, Endpoint, JsonBody, OptionalValid, Valid, written_document},
     request::{
         as_sent::SentRequest,
-        check::Check,
+        checked_body::{ValidFields, apply},
         fields::required,
         headers::Reading,
-        inputs::{FreeText, Label},
+        inputs::{FreeText, Label, Plain},
         parameters,
     },
     response::{
@@ -62,6 +62,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
     ]
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct AgentApplication {
@@ -69,7 +70,7 @@ struct AgentApplication {
     name: Option<Label<NAME_CHARS_MAX>>,
     application: Option<FreeText>,
     /// The code of the parent. It counts only for a customer without a referrer.
-    invite_code: Option<String>,
+    invite_code: Option<Plain<String>>,
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -79,6 +80,7 @@ struct NewReferrer {
     invite_code: String,
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(extend("required" = ["referrer_id"]))]
@@ -117,18 +119,10 @@ async fn find_sent(call: &Call, sent: &Value) -> ApiResult<SentRequest> {
     SentRequest::find(call, &identity::read(&call.api, Consistency::Linearizable, None).await?, None, sent)
 }
 
-async fn apply(call: Call, body: ApiResult<OptionalBody<AgentApplication>>) -> ApiResult<Created<AgentView>> {
+async fn apply(call: Call, body: ApiResult<OptionalValid<AgentApplication>>) -> ApiResult<Created<AgentView>> {
     let account = AccountId(call.caller.person()?);
-    let OptionalBody(given) = body?;
-    let as_sent = json!({
-        "name": given.name.as_ref().map(|name| &name.0),
-        "application": given.application.as_ref().map(|text| &text.0),
-        "invite_code": given.invite_code,
-    });
-    let mut check = Check::default();
-    let name = check.value("/name", given.name);
-    let application = check.read("/application", given.application.unwrap_or_default());
-    let application = check.done(application)?;
+    let Valid(given) = body?;
+    let as_sent = json!({"name": given.name, "application": given.application, "invite_code": given.invite_code});
     let sent = find_sent(&call, &as_sent).await?;
     if let Some(written) = sent.answer()? {
         return show_created(&call, &written);
@@ -138,7 +132,8 @@ async fn apply(call: Call, body: ApiResult<OptionalBody<AgentApplication>>) -> A
         None => None,
     };
     let (invite_code, by) = (new_code(&call, account.0)?, account.to_string());
-    let request = TeamRequest::Apply { agent: NewAgent { account, name, invite_code, parent, by }, application };
+    let agent = NewAgent { account, name: given.name, invite_code, parent, by };
+    let request = TeamRequest::Apply { agent, application: given.application.unwrap_or_default() };
     show_created(&call, &call.write_under(sent.key, team_command(request)).await?)
 }
 
@@ -188,12 +183,9 @@ async fn bind(call: Call, body: ApiResult<JsonBody<NewReferrer>>) -> ApiResult<J
     show_bound(&call, &written)
 }
 
-async fn rebind(call: Call, body: ApiResult<JsonBody<ReferrerChange>>) -> ApiResult<Json<ReferrerView>> {
+async fn rebind(call: Call, body: ApiResult<Valid<ReferrerChange>>) -> ApiResult<Json<ReferrerView>> {
     let account = call.account_id()?;
-    let JsonBody(ReferrerChange { referrer_id }) = body?;
-    let mut check = Check::default();
-    let referrer = check.read("/referrer_id", referrer_id);
-    let referrer = check.done(referrer)?.map(PrefixedId::uid);
+    let referrer = body?.0.referrer_id.map(PrefixedId::uid);
     // The response names the agent, which this node may not have applied yet.
     identity::read(&call.api, Consistency::Linearizable, None).await?;
     let request = TeamRequest::Rebind { account, referrer, by: call.principal().public_name() };
