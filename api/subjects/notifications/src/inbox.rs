@@ -1,16 +1,19 @@
 //! `/me/notifications`, `/me/inbox` and the subscriptions of mini programs: what customers and staff do with
 //! their own messages.
 
+use std::fmt;
+
 use agora_actors::ReadView;
 use agora_api_base::{
     access::auth::{Access, Caller, Principal},
     documents::{json_text, merged_page_of},
-    endpoint::{Call, Endpoint, JsonBody, written_document},
+    endpoint::{Call, Endpoint, JsonBody, Valid, written_document},
     kinds::{MessageRecipient, Notification, NotificationChannel, RecipientAction, Scene},
     request::{
         check::Check,
+        checked_body::{ValidFields, apply},
         headers::Reading,
-        inputs::{Label, Ranged},
+        inputs::{Label, Ranged, Unchecked},
     },
     response::{
         page::PageView,
@@ -187,19 +190,17 @@ async fn unread(call: Call) -> ApiResult<Json<InboxCount>> {
     Ok(Json::new(&body).read(&view))
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct InboxReading {
     through_index: Ranged<u64, 0, { i64::MAX }>,
 }
 
-async fn mark_read(call: Call, JsonBody(given): JsonBody<InboxReading>) -> ApiResult<Json<InboxMark>> {
-    let mut check = Check::default();
-    let index = check.read("/through_index", given.through_index);
-    let index = check.done(index)?;
-    let key = call.key_of_content(&index.to_be_bytes())?;
+async fn mark_read(call: Call, Valid(given): Valid<InboxReading>) -> ApiResult<Json<InboxMark>> {
+    let key = call.key_of_content(&given.through_index.to_be_bytes())?;
     // A later index would hide the messages that are yet to come.
-    let index = index.min(call.view(Reading::One).await?.index());
+    let index = given.through_index.min(call.view(Reading::One).await?.index());
     perform(&call, key, &RecipientAction::Read { index }, |own| InboxMark { through_index: own.read_index }).await
 }
 
@@ -210,8 +211,7 @@ struct NewWechatSubscriptions {
     /// one than before removes the earlier consents.
     openid: Option<Label<WECHAT_ID_CHARS_MAX>>,
     /// The templates that the customer has accepted in `wx.requestSubscribeMessage`.
-    #[schemars(length(min = 1, max = CONSENTS_MAX))]
-    template_ids: Vec<Label<WECHAT_ID_CHARS_MAX>>,
+    template_ids: AcceptedTemplates,
 }
 
 async fn subscribe(
@@ -226,39 +226,42 @@ async fn subscribe(
     if openid.is_none() && !check.has_errors() {
         check.wrong("/openid", "REQUIRED", "is required");
     }
-    let template_ids = check_templates(&mut check, given.template_ids);
+    let template_ids = check.value("/template_ids", given.template_ids);
     let action = RecipientAction::Consent { openid: check.done(openid)?, template_ids };
     record_consent(&call, Medium::Wechat, &action).await
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewAlipaySubscriptions {
     /// The templates that the customer has accepted in `my.requestSubscribeMessage`.
-    #[schemars(length(min = 1, max = CONSENTS_MAX))]
-    template_ids: Vec<Label<WECHAT_ID_CHARS_MAX>>,
+    template_ids: AcceptedTemplates,
 }
 
 async fn subscribe_in_alipay(
     call: Call,
-    JsonBody(given): JsonBody<NewAlipaySubscriptions>,
+    Valid(given): Valid<NewAlipaySubscriptions>,
 ) -> ApiResult<Json<WechatSubscriptions>> {
-    let mut check = Check::default();
-    let template_ids = check_templates(&mut check, given.template_ids);
-    let action = check.done(Some(RecipientAction::AlipayConsent { template_ids }))?;
+    let action = RecipientAction::AlipayConsent { template_ids: given.template_ids };
     record_consent(&call, Medium::Alipay, &action).await
 }
 
-fn check_templates(check: &mut Check, given: Vec<Label<WECHAT_ID_CHARS_MAX>>) -> Vec<String> {
-    if !(1..=CONSENTS_MAX).contains(&given.len()) {
-        let message = ErrorText::new("must have 1 to {max} items").with("max", CONSENTS_MAX);
-        check.wrong("/template_ids", "OUT_OF_RANGE", message);
+#[derive(Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline, extend("minItems" = 1, "maxItems" = CONSENTS_MAX))]
+struct AcceptedTemplates(Vec<Label<WECHAT_ID_CHARS_MAX>>);
+
+impl Unchecked for AcceptedTemplates {
+    type Valid = Vec<String>;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<Vec<String>> {
+        if !(1..=CONSENTS_MAX).contains(&self.0.len()) {
+            check.wrong(at, "OUT_OF_RANGE", ErrorText::new("must have 1 to {max} items").with("max", CONSENTS_MAX));
+        }
+        let ids = self.0.into_iter().take(CONSENTS_MAX).enumerate();
+        Some(ids.filter_map(|(row, id)| check.read(format_args!("{at}/{row}"), id)).collect())
     }
-    let mut template_ids = Vec::new();
-    for (at, id) in given.into_iter().take(CONSENTS_MAX).enumerate() {
-        template_ids.extend(check.read(format_args!("/template_ids/{at}"), id));
-    }
-    template_ids
 }
 
 async fn record_consent(call: &Call, medium: Medium, action: &RecipientAction) -> ApiResult<Json<WechatSubscriptions>> {

@@ -14,6 +14,7 @@ mod demands;
 mod facts;
 mod gift_cards;
 mod inbox;
+mod inputs;
 mod invoices;
 mod jobs;
 mod log;

@@ -8,10 +8,10 @@ use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
     access::auth::Access,
     documents::find,
-    endpoint::{Call, Endpoint, JsonBody, NoBody, written_document},
+    endpoint::{Call, Endpoint, NoBody, Valid, written_document},
     kinds::{Notification, NotificationChannel, NotificationStatus, Scene},
     request::{
-        check::Check,
+        checked_body::{ValidFields, apply},
         headers::Reading,
         inputs::{GivenId, GivenTime},
     },
@@ -61,6 +61,7 @@ struct ResentNotifications {
     next_before: Option<DocumentId<Notification>>,
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct FailedNotifications {
@@ -133,22 +134,14 @@ fn unsent(view: &ReadView, before: Option<DocumentId<Notification>>) -> ApiResul
     Ok(ids.into_iter().rev().take(READ_MAX).collect())
 }
 
-async fn resend_failed(
-    call: Call,
-    JsonBody(given): JsonBody<FailedNotifications>,
-) -> ApiResult<Json<ResentNotifications>> {
-    let mut check = Check::default();
-    let before = check.value("/before", given.before);
-    let since = check.read("/since", given.since);
-    let since = check.done(since)?;
-
+async fn resend_failed(call: Call, Valid(given): Valid<FailedNotifications>) -> ApiResult<Json<ResentNotifications>> {
     let view = call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?;
-    let ids = unsent(&view, before)?;
+    let ids = unsent(&view, given.before)?;
     let mut copies = Vec::new();
     for &id in ids.iter().rev() {
         let Some(document) = view.document::<Notification>(id.into())? else { continue };
         let message: Notification = document.read()?;
-        if document.updated_ms >= since.ms() && is_missed(&call.api, &view, id, &message)? {
+        if document.updated_ms >= given.since.ms() && is_missed(&call.api, &view, id, &message)? {
             copies.extend(copy(&call.api, &view, id, &message)?);
         }
     }

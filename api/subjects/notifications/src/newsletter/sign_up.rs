@@ -11,13 +11,15 @@ use agora_api_base::{
     documents::create_once,
     endpoint::{Call, Endpoint, SentBody},
     kinds::{Notification, Scene},
-    request::{body::Nothing, check::Check},
+    request::{
+        body::Nothing,
+        checked_body::{ValidFields, apply},
+    },
     response::{
         problem::{ApiResult, Code, Problem},
         typed::Accepted,
     },
     shared::buyers::{
-        check_buyer_email,
         language::accepted_language,
         mail_consent::{MailConsent, offers_newsletter},
     },
@@ -34,7 +36,10 @@ use agora_domain::{
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::templates::{Variables, render};
+use crate::{
+    inputs::RecipientEmail,
+    templates::{Variables, render},
+};
 
 const TOKEN_PURPOSE: &str = "newsletter confirmation";
 /// Maximum number of unanswered e-mails to one mailbox in the log of messages, which has 30 days.
@@ -54,11 +59,12 @@ pub fn endpoints() -> Vec<Endpoint> {
     ]
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct SubscriptionRequest {
     /// The address that gets the e-mail, in the language of `Accept-Language`.
-    email: String,
+    email: RecipientEmail,
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -70,10 +76,7 @@ struct SubscriptionConfirmation {
 
 async fn request(call: Call, sent: ApiResult<SentBody<SubscriptionRequest>>) -> ApiResult<Accepted<Nothing>> {
     call.count_write()?;
-    let given = sent?.parse()?;
-    let mut check = Check::default();
-    let email = check_buyer_email(&mut check, &given.email);
-    let email = check.done(email)?;
+    let email = sent?.valid()?.email;
     call.count_restock_request()?;
 
     let view = read(&call.api, Consistency::Linearizable, None).await?;

@@ -3,7 +3,7 @@
 //! A repeated request has the response of a new one, so nobody learns what an address waits for. For
 //! the same reason the client chooses the token that withdraws it.
 
-use std::time::Duration;
+use std::{fmt, time::Duration};
 
 use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
@@ -13,12 +13,17 @@ use agora_api_base::{
     endpoint::{Call, Endpoint, SentBody},
     kinds::{RestockAction, RestockRequest, RestockStatus},
     parts::Part,
-    request::{body::Nothing, check::Check, inputs::GivenId},
+    request::{
+        body::Nothing,
+        check::Check,
+        checked_body::{Checked, ValidFields, apply},
+        inputs::{GivenId, Unchecked},
+    },
     response::{
         problem::{ApiResult, Code, Problem},
         typed::Accepted,
     },
-    shared::buyers::{check_buyer_email, language::accepted_language},
+    shared::buyers::language::accepted_language,
 };
 use agora_domain::{
     Command, ErrorText, SkuId, Uid,
@@ -32,6 +37,7 @@ use serde::{Deserialize, Serialize};
 use tokio::{sync::Mutex, time::timeout};
 
 use super::{confirmation, mail::mailbox_in, rows::orderable_units};
+use crate::inputs::RecipientEmail;
 
 const TOKEN_CHARS_MIN: usize = 16;
 const TOKEN_CHARS_MAX: usize = 100;
@@ -70,16 +76,16 @@ struct RestockRequested {
     needs_confirmation: Option<bool>,
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewRestockRequest {
     sku_id: GivenId<SkuId>,
     /// The address that gets the e-mail, in the language of `Accept-Language`.
-    email: String,
+    email: RecipientEmail,
     /// A secret that the client chooses, such as a UUID. It withdraws the request, unless the address was
     /// already waiting for the SKU.
-    #[schemars(length(min = TOKEN_CHARS_MIN, max = TOKEN_CHARS_MAX))]
-    token: Option<String>,
+    token: Option<RestockToken>,
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -89,24 +95,33 @@ struct RestockConfirmation {
     token: String,
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct RestockWithdrawal {
     /// The token of a request, or that after `#stop=` in an e-mail.
-    #[schemars(length(min = TOKEN_CHARS_MIN, max = TOKEN_CHARS_MAX))]
-    token: String,
+    token: RestockToken,
 }
 
-fn checked_hash(check: &mut Check, token: &str) -> String {
-    let chars = token.chars().count();
-    if !(TOKEN_CHARS_MIN..=TOKEN_CHARS_MAX).contains(&chars) {
-        let message = ErrorText::new("must have {min} to {max} characters, has {count}")
-            .with("min", TOKEN_CHARS_MIN)
-            .with("max", TOKEN_CHARS_MAX)
-            .with("count", chars);
-        check.wrong("/token", "WRONG_LENGTH", message);
+#[derive(Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline, extend("minLength" = TOKEN_CHARS_MIN, "maxLength" = TOKEN_CHARS_MAX))]
+struct RestockToken(String);
+
+impl Unchecked for RestockToken {
+    type Valid = String;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<String> {
+        let chars = self.0.chars().count();
+        if !(TOKEN_CHARS_MIN..=TOKEN_CHARS_MAX).contains(&chars) {
+            let message = ErrorText::new("must have {min} to {max} characters, has {count}")
+                .with("min", TOKEN_CHARS_MIN)
+                .with("max", TOKEN_CHARS_MAX)
+                .with("count", chars);
+            check.wrong(at, "WRONG_LENGTH", message);
+        }
+        Some(self.0)
     }
-    RestockRequest::hash_of_token(token)
 }
 
 fn requests_in(view: &ReadView, list: ListKey) -> ApiResult<Vec<(Uid, RestockRequest)>> {
@@ -132,12 +147,8 @@ fn check_sold_out(call: &Call, view: &ReadView, sku: SkuId) -> ApiResult<()> {
 
 async fn request(call: Call, sent: ApiResult<SentBody<NewRestockRequest>>) -> ApiResult<Accepted<RestockRequested>> {
     call.count_write()?;
-    let given = sent?.parse()?;
-    let mut check = Check::default();
-    let sku = check.read("/sku_id", given.sku_id);
-    let email = check_buyer_email(&mut check, &given.email);
-    let token_hash = given.token.map(|token| checked_hash(&mut check, &token));
-    let (sku_id, email) = check.done(sku.zip(email))?;
+    let Checked::<NewRestockRequest> { sku_id, email, token } = sent?.valid()?;
+    let token_hash = token.as_deref().map(RestockRequest::hash_of_token);
     call.require_level(AUDIT_LEVEL)?;
     call.count_restock_request()?;
 
@@ -206,10 +217,8 @@ async fn confirm(call: Call, sent: ApiResult<SentBody<RestockConfirmation>>) -> 
 
 async fn withdraw(call: Call, sent: ApiResult<SentBody<RestockWithdrawal>>) -> ApiResult<Accepted<Nothing>> {
     call.count_write()?;
-    let RestockWithdrawal { token } = sent?.parse()?;
-    let mut check = Check::default();
-    let hash = checked_hash(&mut check, &token);
-    check.done(Some(()))?;
+    let token = sent?.valid()?.token;
+    let hash = RestockRequest::hash_of_token(&token);
     let list = mailbox_in(&call.api, &token).map_or(RestockRequest::with_token(&hash), RestockRequest::of_mailbox);
     withdraw_all(&call, list).await
 }
