@@ -3,10 +3,10 @@
 use agora_api_base::{
     access::auth::Access,
     documents::{find, path_id, sorted_page_of, write_expected},
-    endpoint::{Call, Endpoint, JsonBody, NoBody},
+    endpoint::{Call, Endpoint, JsonBody, NoBody, Valid},
     forms::{Form, replace},
     request::{
-        check::Check,
+        checked_body::{ValidFields, apply},
         headers::{Expected, Reading},
         inputs::FreeText,
     },
@@ -74,6 +74,7 @@ struct ReviewRejection {
     reason: ReviewRejectionReason,
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct ReviewReply {
@@ -118,11 +119,8 @@ async fn reject(call: Call, JsonBody(given): JsonBody<ReviewRejection>) -> ApiRe
     perform(&call, None, ReviewAction::Reject(given.reason)).await
 }
 
-async fn reply(call: Call, JsonBody(given): JsonBody<ReviewReply>) -> ApiResult<Json<ReviewView>> {
-    let mut check = Check::default();
-    let text = check.read("/text", given.text);
-    let text = check.done(text)?;
-    perform(&call, None, ReviewAction::Reply(text.trim().to_owned())).await
+async fn reply(call: Call, Valid(given): Valid<ReviewReply>) -> ApiResult<Json<ReviewView>> {
+    perform(&call, None, ReviewAction::Reply(given.text.trim().to_owned())).await
 }
 
 async fn perform(call: &Call, expected: Option<&Expected>, action: ReviewAction) -> ApiResult<Json<ReviewView>> {

@@ -6,7 +6,7 @@ use agora_api_base::{
     documents::{self, path_id},
     endpoint::{Call, Endpoint, Handler, SentBody},
     request::{
-        check::Check,
+        checked_body::{Checked, ValidFields, apply},
         headers::Reading,
         inputs::{FreeText, GivenId, GivenOrder, GivenPictureHash, List, Ranged},
     },
@@ -61,6 +61,7 @@ pub fn endpoints() -> Vec<Endpoint> {
     ]
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewReview {
@@ -132,29 +133,25 @@ async fn reviewable(call: Call, id: OrderId) -> ApiResult<Json<Reviewable>> {
 }
 
 async fn write(call: Call, sent: SentBody<NewReview>) -> ApiResult<Created<ReviewView>> {
-    let (order, review) = checked(sent.parse()?, Timestamp::clamped(call.api.shop.wall_ms()))?;
+    let given = sent.valid()?;
+    let order = given.order_no;
+    let review = review_of(given, Timestamp::clamped(call.api.shop.wall_ms()));
     order_of_author(&call, order).await?;
 
     let written = call.write_under(call.key_of_content(sent.bytes())?, DocumentRequest::create(&review)).await?;
     Ok(show_written(&call, &written)?.at(documents::location::<Review>(&written, PATH)?))
 }
 
-fn checked(given: NewReview, now: Timestamp) -> ApiResult<(OrderId, Review)> {
-    let mut check = Check::default();
+fn review_of(given: Checked<NewReview>, now: Timestamp) -> Review {
     let one_line = |text: Option<String>| Vec::from_iter(text.unwrap_or_default().split_whitespace()).join(" ");
-    let order = check.read("/order_no", given.order_no);
-    let product = check.read("/product_id", given.product_id);
-    let rating = check.value("/rating", given.rating);
-    let title = one_line(check.value("/title", given.title));
-    let text = check.value("/text", given.text).unwrap_or_default().trim().to_owned();
-    let author_name = one_line(check.value("/author_name", given.author_name));
-    let pictures = check.value("/pictures", given.pictures).unwrap_or_default();
-
-    let (order, product) = check.done(order.zip(product))?;
-    Ok((
-        order,
-        Review { order_id: Some(order), title, text, author_name, pictures, ..Review::new(product, rating, now) },
-    ))
+    Review {
+        order_id: Some(given.order_no),
+        title: one_line(given.title),
+        text: given.text.unwrap_or_default().trim().to_owned(),
+        author_name: one_line(given.author_name),
+        pictures: given.pictures.unwrap_or_default(),
+        ..Review::new(given.product_id, given.rating, now)
+    }
 }
 
 async fn upload(call: Call) -> ApiResult<Created<OrderPhoto>> {
