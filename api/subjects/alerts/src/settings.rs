@@ -7,6 +7,7 @@ use agora_api_base::{
     forms::{
         Form, FormBody, RuleReader, RuleWrite,
         replace::{self, ReplacedView},
+        without_faults,
     },
     kinds::{AlertRoute, AlertRouting, NotificationChannel, PagerDutyRoute},
     request::headers::{Expected, Reading},
@@ -20,7 +21,7 @@ use agora_api_base::{
 use agora_api_notifications::channels;
 use agora_domain::{
     Command, ErrorText,
-    check::Check,
+    check::{Check, CheckedRule},
     command::NAME_CHARS_MAX,
     document::{DocumentBody, DocumentId, DocumentRequest, ListKey},
     form,
@@ -106,8 +107,29 @@ struct NewAlertSilence {
     duration: String,
 }
 
+impl NewAlertSilence {
+    /// Returns 0 for an invalid duration.
+    fn duration_ms(&self) -> u64 {
+        self.duration.parse::<TimeSpan>().map_or(0, |span| span.ms)
+    }
+}
+
+impl CheckedRule for NewAlertSilence {
+    fn check_rules(&self, check: &mut Check) {
+        let message = ErrorText::new("must be a duration from {min} to {max}").with("min", "1s").with("max", "30d");
+        check.require((1_000..=SILENCE_MS_MAX).contains(&self.duration_ms()), "/duration", message);
+        check.require(!self.rules.is_empty(), "/rules", "must name at least one rule");
+        check.list("/rules", &self.rules, AlertSilence::RULES_MAX);
+        check.line("/reason", &self.reason, NAME_CHARS_MAX);
+
+        let is_word = |word: &str| !word.is_empty() && word.len() <= NAME_CHARS_MAX && !word.contains([' ', '"', ',']);
+        let is_label = |label: &str| label.split_once('=').is_some_and(|(name, value)| is_word(name) && is_word(value));
+        check.require(self.label.as_deref().is_none_or(is_label), "/label", "must be one label, such as node=2");
+    }
+}
+
 static ROUTING_FORM: Form<NewAlertRouting> = Form::plain();
-static SILENCE_FORM: Form<NewAlertSilence> = Form::plain();
+static SILENCE_FORM: Form<NewAlertSilence> = Form::new(without_faults);
 
 async fn read_routing(call: Call) -> ApiResult<Json<ReplacedView<AlertRouting, DisabledRules>>> {
     let rows = call.view(Reading::One).await?;
@@ -194,27 +216,10 @@ async fn create_silence(
     let write = RuleWrite::new(&call, &sent).await?;
     let now_ms = call.api.shop.wall_ms();
     let command = |write: &RuleWrite| -> ApiResult<Command> {
-        let silence = write.read(|reader| silence(reader, &write.given, now_ms))?;
+        let given = write.content(&SILENCE_FORM)?;
+        let ends_at = Timestamp::clamped(now_ms.saturating_add_unsigned(given.duration_ms()));
+        let silence = AlertSilence { rules: given.rules, label: given.label, reason: given.reason, ends_at };
         Ok(DocumentRequest::create(&silence).into())
     };
     documents::created(&write.submit(&call, command).await?, SILENCES)
-}
-
-fn silence(reader: &mut RuleReader<'_>, given: &Value, now_ms: i64) -> ApiResult<Option<AlertSilence>> {
-    let Some(given) = reader.rule(&SILENCE_FORM, given, &Value::Null)? else { return Ok(None) };
-    let NewAlertSilence { rules, label, reason, duration } = given;
-    let ms = duration.parse::<TimeSpan>().map_or(0, |span| span.ms);
-    let new = AlertSilence { rules, label, reason, ends_at: Timestamp::clamped(now_ms.saturating_add_unsigned(ms)) };
-
-    let mut check = Check::default();
-    let message = ErrorText::new("must be a duration from {min} to {max}").with("min", "1s").with("max", "30d");
-    check.require((1_000..=SILENCE_MS_MAX).contains(&ms), "/duration", message);
-    check.require(!new.rules.is_empty(), "/rules", "must name at least one rule");
-    check.list("/rules", &new.rules, AlertSilence::RULES_MAX);
-    check.line("/reason", &new.reason, NAME_CHARS_MAX);
-    let is_word = |word: &str| !word.is_empty() && word.len() <= NAME_CHARS_MAX && !word.contains([' ', '"', ',']);
-    let is_label = |label: &str| label.split_once('=').is_some_and(|(name, value)| is_word(name) && is_word(value));
-    check.require(new.label.as_deref().is_none_or(is_label), "/label", "must be one label, such as node=2");
-    reader.report(check.faults);
-    Ok(Some(new))
 }
