@@ -3,9 +3,13 @@
 use agora_actors::Consistency;
 use agora_api_base::{
     access::auth::Access,
-    endpoint::{Call, Endpoint, JsonBody},
+    endpoint::{Call, Endpoint, Valid},
     paused::{PausedWork, Resumption},
-    request::{check::Check, headers::Reading, inputs::List},
+    request::{
+        checked_body::{ValidFields, apply},
+        headers::Reading,
+        inputs::{List, Plain},
+    },
     response::{
         problem::{ApiResult, Code, Problem},
         typed::Json,
@@ -59,11 +63,12 @@ pub struct PausedWorkView {
     pub review: Option<String>,
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct WorkResumption {
     /// The work to resume. Default: all that needs no review.
-    ids: Option<List<String, IDS_MAX>>,
+    ids: Option<List<Plain<String>, IDS_MAX>>,
 }
 
 fn is_owner(call: &Call) -> bool {
@@ -96,16 +101,13 @@ fn check_resumable(all: &[PausedWork], id: &str) -> ApiResult<()> {
     Err(Problem::new(Code::InvalidTransition, detail))
 }
 
-async fn resume(call: Call, JsonBody(given): JsonBody<WorkResumption>) -> ApiResult<Json<PausedWorkList>> {
-    let mut check = Check::default();
-    let ids = given.ids.map(|ids| ids.limited(&mut check, "/ids"));
-    let ids = check.done(Some(ids))?;
+async fn resume(call: Call, Valid(given): Valid<WorkResumption>) -> ApiResult<Json<PausedWorkList>> {
     if !is_owner(&call) {
         return Err(Problem::new(Code::Forbidden, "only an owner can resume work after a restore"));
     }
 
     let all = call.api.paused_work(&call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?)?;
-    for id in ids.iter().flatten() {
+    for id in given.ids.iter().flatten() {
         check_resumable(&all, id)?;
     }
 
@@ -113,7 +115,7 @@ async fn resume(call: Call, JsonBody(given): JsonBody<WorkResumption>) -> ApiRes
     let mut requests = Vec::new();
     for work in all {
         let shown = show(&call, &work);
-        let is_chosen = ids.as_ref().is_none_or(|ids| ids.contains(&work.id));
+        let is_chosen = given.ids.as_ref().is_none_or(|ids| ids.contains(&work.id));
         match work.resumption {
             Resumption::Write(request) if is_chosen => {
                 requests.push(request);
