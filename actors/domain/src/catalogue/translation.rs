@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{category::Category, product::Product};
+use super::category::Category;
 use crate::{
     document::{
         AUDIT_LEVEL, DocumentBody, DocumentId, DocumentKind, DocumentReference, ListKey, NoAction, TERMS_LEVEL,

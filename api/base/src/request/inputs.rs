@@ -15,6 +15,7 @@ use agora_domain::{
     order::PaymentMethod,
     people::{EMAIL_CHARS_MAX, email_key},
     time::{TimeSpan, Timestamp},
+    typed::{is_possible_email, with_ascii_domain},
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize};
@@ -222,6 +223,36 @@ impl Unchecked for GivenEmail {
         }
         check.wrong(at, "INVALID", "must be an e-mail address such as ada@example.com");
         None
+    }
+}
+
+/// The e-mail address of a buyer.
+#[derive(Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline, description = "")]
+pub struct BuyerEmail(pub String);
+
+impl Unchecked for BuyerEmail {
+    type Valid = String;
+
+    /// Invisible or similar characters would make one address count as many.
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<String> {
+        let text = with_ascii_domain(self.0.trim());
+        if !text.is_ascii() {
+            check.wrong(
+                at,
+                "INVALID",
+                "must have only ASCII characters before the @, and a valid domain: type it again",
+            );
+            return None;
+        }
+        let email = check.read(at, GivenEmail(text))?;
+        if !is_possible_email(&email) {
+            let message = "cannot exist: check its dots and its ending, as in ada@example.com";
+            check.wrong(at, "INVALID", message);
+            return None;
+        }
+        Some(email)
     }
 }
 

@@ -2,8 +2,6 @@
 //!
 //! The sender gets no copy, because anybody can enter any address.
 
-use std::fmt;
-
 use agora_api_base::{
     access::auth::Access,
     documents::{self, DocumentView, find, sorted_page_of},
@@ -14,7 +12,7 @@ use agora_api_base::{
         check::Check,
         checked_body::{Checked, CheckedRule, ValidFields, apply},
         headers::Reading,
-        inputs::{FreeText, Label, Unchecked},
+        inputs::{BuyerEmail, FreeText, Label},
         parameters,
     },
     response::{
@@ -22,7 +20,6 @@ use agora_api_base::{
         problem::{ApiResult, Code, Problem},
         typed::{Accepted, Json},
     },
-    shared::buyers::check_buyer_email,
 };
 use agora_domain::{
     Document, Uid,
@@ -74,7 +71,7 @@ struct NewEnquiry {
     /// The sender's name.
     name: Label<100>,
     /// The address for the reply.
-    email: SenderEmail,
+    email: BuyerEmail,
     /// The message, as plain text.
     text: FreeText<5_000>,
 }
@@ -82,19 +79,6 @@ struct NewEnquiry {
 impl CheckedRule for NewEnquiry {
     fn check_rules(&self, check: &mut Check) {
         check.require(!self.text.0.trim().is_empty(), "/text", "must not be empty");
-    }
-}
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(transparent)]
-#[schemars(inline)]
-struct SenderEmail(String);
-
-impl Unchecked for SenderEmail {
-    type Valid = String;
-
-    fn check(self, check: &mut Check, _: fmt::Arguments<'_>) -> Option<String> {
-        check_buyer_email(check, &self.0)
     }
 }
 

@@ -14,7 +14,6 @@ mod demands;
 mod facts;
 mod gift_cards;
 mod inbox;
-mod inputs;
 mod invoices;
 mod jobs;
 mod log;

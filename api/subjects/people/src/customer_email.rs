@@ -8,7 +8,10 @@ use agora_api_base::{
     documents::json_text,
     endpoint::{Call, Endpoint, Valid},
     kinds::{Addressee, Notification, Scene},
-    request::checked_body::{ValidFields, apply},
+    request::{
+        checked_body::{ValidFields, apply},
+        inputs::BuyerEmail,
+    },
     response::{
         problem::{ApiResult, Code, FieldError, Problem},
         typed::Json,
@@ -30,7 +33,6 @@ use crate::{
     buyers::link_to_orders,
     customer_actions::ensure_customer,
     customers::{CustomerView, show_changed},
-    inputs::BuyerEmail,
     mails::{Mails, busy_account},
     new_customers::with_account_id,
 };

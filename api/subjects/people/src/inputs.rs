@@ -8,7 +8,7 @@ use agora_api_base::{
         check::Check,
         inputs::{GivenEmail, Label, List, Unchecked},
     },
-    shared::{buyers::check_buyer_email, postal_address::check_possible_phone},
+    shared::postal_address::check_possible_phone,
 };
 use agora_domain::{ErrorText, command::NAME_CHARS_MAX, typed::plain_code};
 use schemars::JsonSchema;
@@ -46,20 +46,6 @@ impl Unchecked for TypedEmail {
 
     fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<String> {
         GivenEmail(self.0.trim().to_owned()).check(check, at)
-    }
-}
-
-/// The address of a buyer, in the field `email` of a body.
-#[derive(Deserialize, JsonSchema)]
-#[serde(transparent)]
-#[schemars(inline, description = "")]
-pub struct BuyerEmail(String);
-
-impl Unchecked for BuyerEmail {
-    type Valid = String;
-
-    fn check(self, check: &mut Check, _: fmt::Arguments<'_>) -> Option<String> {
-        check_buyer_email(check, &self.0)
     }
 }
 

@@ -6,13 +6,13 @@ use agora_api_base::{
     endpoint::{Call, Endpoint, JsonBody, written_document},
     request::{
         check::Check,
-        inputs::{GivenPassword, List},
+        inputs::{BuyerEmail, GivenPassword, List},
     },
     response::{
         problem::{ApiResult, Code, Details, Problem},
         typed::Created,
     },
-    shared::{buyers::check_buyer_email, postal_address::AddressBody},
+    shared::postal_address::AddressBody,
 };
 use agora_domain::{
     AccountId, Command,
@@ -67,7 +67,7 @@ fn read(call: &Call, given: CustomerToCreate) -> ApiResult<(MovedCustomer, Optio
     let addresses = check.value("/addresses", addresses);
     let tags = check_tags(&mut check, given.tags.unwrap_or_default());
     let customer = MovedCustomer {
-        email: check_buyer_email(&mut check, &given.email),
+        email: check.read("/email", BuyerEmail(given.email)),
         name: check.value("/name", given.name),
         phone: check_phone(&mut check, &rules, &given.phone.unwrap_or_default()),
         level: None,

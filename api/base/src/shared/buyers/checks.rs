@@ -13,14 +13,13 @@ use agora_domain::{
     pricing::Coupon,
     purchase::{Destination, Purchase},
     shop::{DeliveryGap, ShippedGoods, UNPAID_ORDERS_MAX, too_many_unpaid},
-    typed::{is_possible_email, with_ascii_domain},
 };
 
 use super::cart_access::check_not_disabled;
 use crate::{
     access::{auth::Principal, identity::read},
     endpoint::Call,
-    request::{check::Check, inputs::GivenEmail},
+    request::check::Check,
     response::problem::{ApiResult, Code, Problem},
     shared::postal_address::check_postal_rules,
 };
@@ -220,26 +219,6 @@ impl Call {
         }
         Ok(())
     }
-}
-
-/// Checks the field `email`. Invisible or similar characters would make one address count as many.
-pub fn check_buyer_email(check: &mut Check, text: &str) -> Option<String> {
-    let text = with_ascii_domain(text.trim());
-    if !text.is_ascii() {
-        check.wrong(
-            "/email",
-            "INVALID",
-            "must have only ASCII characters before the @, and a valid domain: type it again",
-        );
-        return None;
-    }
-    let email = check.read("/email", GivenEmail(text))?;
-    if !is_possible_email(&email) {
-        let message = "cannot exist: check its dots and its ending, as in ada@example.com";
-        check.wrong("/email", "INVALID", message);
-        return None;
-    }
-    Some(email)
 }
 
 fn check_delivery_gaps(check: &mut Check, gaps: Vec<DeliveryGap>) {

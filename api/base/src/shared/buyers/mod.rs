@@ -7,5 +7,3 @@ pub mod invite_codes;
 pub mod language;
 pub mod mail_consent;
 mod names;
-
-pub use checks::check_buyer_email;

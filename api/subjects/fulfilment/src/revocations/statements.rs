@@ -16,7 +16,7 @@ use agora_api_base::{
     request::{
         check::Check,
         checked_body::{Checked, ValidFields, apply},
-        inputs::{FreeText, Label, Unchecked},
+        inputs::{BuyerEmail, FreeText, Label, Unchecked},
     },
     response::{
         problem::{ApiResult, Code, Problem},
@@ -24,7 +24,7 @@ use agora_api_base::{
         typed::{Accepted, Created},
     },
     shared::{
-        buyers::{check_buyer_email, language::accepted_language},
+        buyers::language::accepted_language,
         items::ITEMS_MAX,
         order_lines::{LineUnitsBody, check_line_units, merged_lines},
     },
@@ -77,22 +77,9 @@ pub struct NewRevocation {
     /// The short or the whole number, or other words by which staff can find the order.
     order_no: Label<100>,
     /// The buyer's address, as the shop has it now. It gets the receipt, in the language of `Accept-Language`.
-    email: ConsumerEmail,
+    email: BuyerEmail,
     /// The items in the consumer's words. Default: the whole order.
     items: Option<FreeText<1_000>>,
-}
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(transparent)]
-#[schemars(inline)]
-struct ConsumerEmail(String);
-
-impl Unchecked for ConsumerEmail {
-    type Valid = String;
-
-    fn check(self, check: &mut Check, _: fmt::Arguments<'_>) -> Option<String> {
-        check_buyer_email(check, &self.0)
-    }
 }
 
 #[derive(Serialize, JsonSchema)]

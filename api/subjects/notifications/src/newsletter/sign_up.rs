@@ -14,6 +14,7 @@ use agora_api_base::{
     request::{
         body::Nothing,
         checked_body::{ValidFields, apply},
+        inputs::BuyerEmail,
     },
     response::{
         problem::{ApiResult, Code, Problem},
@@ -36,10 +37,7 @@ use agora_domain::{
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::{
-    inputs::RecipientEmail,
-    templates::{Variables, render},
-};
+use crate::templates::{Variables, render};
 
 const TOKEN_PURPOSE: &str = "newsletter confirmation";
 /// Maximum number of unanswered e-mails to one mailbox in the log of messages, which has 30 days.
@@ -64,7 +62,7 @@ pub fn endpoints() -> Vec<Endpoint> {
 #[serde(deny_unknown_fields)]
 struct SubscriptionRequest {
     /// The address that gets the e-mail, in the language of `Accept-Language`.
-    email: RecipientEmail,
+    email: BuyerEmail,
 }
 
 #[derive(Deserialize, JsonSchema)]

@@ -17,7 +17,7 @@ use agora_api_base::{
         body::Nothing,
         check::Check,
         checked_body::{Checked, ValidFields, apply},
-        inputs::{GivenId, Unchecked},
+        inputs::{BuyerEmail, GivenId, Unchecked},
     },
     response::{
         problem::{ApiResult, Code, Problem},
@@ -37,7 +37,6 @@ use serde::{Deserialize, Serialize};
 use tokio::{sync::Mutex, time::timeout};
 
 use super::{confirmation, mail::mailbox_in, rows::orderable_units};
-use crate::inputs::RecipientEmail;
 
 const TOKEN_CHARS_MIN: usize = 16;
 const TOKEN_CHARS_MAX: usize = 100;
@@ -82,7 +81,7 @@ struct RestockRequested {
 struct NewRestockRequest {
     sku_id: GivenId<SkuId>,
     /// The address that gets the e-mail, in the language of `Accept-Language`.
-    email: RecipientEmail,
+    email: BuyerEmail,
     /// A secret that the client chooses, such as a UUID. It withdraws the request, unless the address was
     /// already waiting for the SKU.
     token: Option<RestockToken>,

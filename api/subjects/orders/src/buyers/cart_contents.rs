@@ -8,12 +8,11 @@ use agora_api_base::{
     endpoint::Call,
     request::{
         check::Check,
-        inputs::{GivenId, List, Omittable},
+        inputs::{BuyerEmail, GivenId, List, Omittable},
     },
     response::problem::{ApiResult, Problem},
     shared::{
         billing::BillingBody,
-        buyers::check_buyer_email,
         items::{GivenItems, ValuedItems, check_items},
         postal_address::AddressBody,
         purchase_body::{CouponCodes, check_coupon_codes},
@@ -105,7 +104,7 @@ impl CartPatch {
             choices.push(CartChoice::ShippingMethod(check.value("/shipping_method_id", id)));
         }
         if let Some(email) = self.email.0 {
-            choices.push(CartChoice::Email(email.and_then(|email| check_buyer_email(&mut check, &email))));
+            choices.push(CartChoice::Email(email.and_then(|email| check.read("/email", BuyerEmail(email)))));
         }
         if let Some(typed) = self.invite_code.0 {
             choices.push(CartChoice::InviteCode(typed.as_deref().map(Agent::normal_code)));

@@ -11,7 +11,7 @@ use agora_api_base::{
         body::parse,
         check::{Check, check_whole},
         fields::Whole,
-        inputs::{FreeText, GivenPaymentMethod},
+        inputs::{BuyerEmail, FreeText, GivenPaymentMethod},
     },
     response::{
         money::GivenMoney,
@@ -23,7 +23,6 @@ use agora_api_base::{
         billing::{BillingField, take_billing},
         buyers::{
             cart_access::{StoredCart, check_not_disabled},
-            check_buyer_email,
             language::{buyer_language, remember_language},
         },
         postal_address::{AddressBody, check_postal_rules},
@@ -160,7 +159,7 @@ fn parse_choices(call: &Call, sent: &SentBody<CartCheckout>) -> ApiResult<Checko
     let mut check = Check::default();
     let version =
         given.cart_version.and_then(|given| check_whole(&mut check, format_args!("/cart_version"), given, 1, i64::MAX));
-    let email = given.email.and_then(|email| check_buyer_email(&mut check, &email));
+    let email = given.email.and_then(|email| check.read("/email", BuyerEmail(email)));
     let purchase = Purchase {
         destination: read_destination(&mut check, "", given.address, given.address_id),
         shipping_method: check_shipping_method(&mut check, "", given.shipping_method_id),

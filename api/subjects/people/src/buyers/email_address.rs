@@ -18,7 +18,7 @@ use agora_api_base::{
     request::{
         body::Nothing,
         checked_body::{ValidFields, apply},
-        inputs::Plain,
+        inputs::{BuyerEmail, Plain},
     },
     response::{
         problem::{ApiResult, Code, Details, FieldError, Problem},
@@ -40,7 +40,6 @@ use serde_json::json;
 use super::profile::{ProfileView, own_customer};
 use crate::{
     buyers::registration::SignedInCustomerView,
-    inputs::BuyerEmail,
     mails::{Mails, accepted_mail, busy_account},
     session_steps::{begin, confirm_customer},
 };

@@ -13,7 +13,7 @@ use agora_api_base::{
     request::{
         body::Nothing,
         checked_body::{ValidFields, apply},
-        inputs::{GivenOrder, Plain},
+        inputs::{BuyerEmail, GivenOrder, Plain},
     },
     response::{
         money::MoneyView,
@@ -35,10 +35,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::email_address::MailLink;
-use crate::{
-    inputs::BuyerEmail,
-    mails::{Mails, accepted_mail},
-};
+use crate::mails::{Mails, accepted_mail};
 
 /// Maximum number of a buyer's newest orders that are listed, or searched for a short number.
 const ORDERS_MAX: usize = 100;

@@ -12,15 +12,13 @@ use agora_api_base::{
     request::{
         check::Check,
         checked_body::{ValidFields, apply},
-        inputs::GivenPassword,
+        inputs::{BuyerEmail, GivenPassword},
     },
     response::{
         problem::{ApiResult, Code, Problem},
         typed::{Created, Json},
     },
-    shared::buyers::{
-        cart_access::check_not_disabled, check_buyer_email, invite_codes::InvitationResult, language::remember_language,
-    },
+    shared::buyers::{cart_access::check_not_disabled, invite_codes::InvitationResult, language::remember_language},
 };
 use agora_domain::{
     AccountId, Command, Uid,
@@ -135,7 +133,7 @@ async fn register(mut call: Call, sent: ApiResult<SentBody<NewCustomer>>) -> Api
     call.count_write()?;
     let given = sent?.parse()?;
     let mut check = Check::default();
-    let email = check_buyer_email(&mut check, &given.email);
+    let email = check.read("/email", BuyerEmail(given.email));
     let password = check.read("/password", given.password);
     let name = check.read("/name", given.name);
     let rules = call.api.shop.rules()?;

@@ -7,12 +7,12 @@ use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
     access::{auth::Access, identity::read, person::session_ended},
     endpoint::{Call, Endpoint, JsonBody, SentBody},
-    request::check::Check,
+    request::{check::Check, inputs::BuyerEmail},
     response::{
         problem::{ApiResult, Code, FieldError, Problem},
         typed::Json,
     },
-    shared::{buyers::check_buyer_email, settings::settings_in},
+    shared::settings::settings_in,
 };
 use agora_connectors::OidcVisit;
 use agora_domain::{
@@ -167,7 +167,7 @@ async fn prove(call: &mut Call, given: ProviderReturn, purpose: &str) -> ApiResu
 
     // The conversion of a domain to ASCII could turn another address into a customer's.
     let plain_email = user.verified_email.filter(|email| email.is_ascii());
-    let verified_email = plain_email.and_then(|email| check_buyer_email(&mut Check::default(), &email));
+    let verified_email = plain_email.and_then(|email| Check::default().read("/email", BuyerEmail(email)));
     let mailbox = verified_email.as_deref().and_then(|email| email.split('@').next());
     let name = user.name.as_deref().into_iter().chain(mailbox).find_map(account_name).unwrap_or(provider.name);
 
