@@ -110,6 +110,7 @@ def run_tests(packages: list[str], work: Path, crates: list[Crate]) -> tuple[boo
     os.environ.update(settings)
     test = ["cargo", "test", "--locked", "--tests", "--target-dir", str(work)]
     test += ["--config", f"build.rustc-workspace-wrapper={json.dumps(str(wrapper), ensure_ascii=False)}"]
+    test += ["--config", 'build.rustc-wrapper=""']
     test += [f"--package={name}" for name in packages] or ["--workspace"]
     built = map(json.loads, output(*test, "--no-run", "--message-format=json-render-diagnostics").splitlines())
     programs = [message["executable"] for message in built if message.get("executable")]
