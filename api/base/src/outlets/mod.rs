@@ -24,7 +24,12 @@ pub use self::{
     rows::{stored_cursor, submit, write_groups},
     runner::start,
 };
-use crate::{config::ApiConfig, parts::Part, response::problem::ApiResult, state::ApiState};
+use crate::{
+    config::ApiConfig,
+    parts::Part,
+    response::problem::{ApiResult, Problem},
+    state::ApiState,
+};
 
 /// Maximum time for which a read waits for the leader's progress.
 const ASK_TIMEOUT: Duration = Duration::from_secs(2);
@@ -45,6 +50,9 @@ pub trait Outlet: Send + Sync + 'static {
     /// Forgets what the successor of a stopped worker must load from the rows. It is never called
     /// during [`Self::store`].
     fn discard(&self, _id: Uid) {}
+
+    /// Learns why a worker has failed. Another one takes its place.
+    fn note_failure(&self, _api: &ApiState, _id: Uid, _problem: &Problem) {}
 
     /// Stores the progress of all workers. After an error, all begin again from the rows.
     fn store<'a>(&'a self, _api: &'a ApiState) -> BoxFuture<'a, ApiResult<()>> {

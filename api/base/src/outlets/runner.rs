@@ -57,6 +57,8 @@ struct OutletRunner {
 
 impl OutletRunner {
     async fn run(&self) -> ApiResult<()> {
+        // A worker of the previous job may have loaded its progress while it was being aborted.
+        self.outlet.retain(&BTreeSet::new());
         let _lease = OutletLease(self.outlet.as_ref());
         let mut changes = self.api.shop.watch_kind(self.kind.number);
         let mut workers = JoinSet::new();
@@ -67,7 +69,10 @@ impl OutletRunner {
             for id in self.listed()? {
                 if started.insert(id) {
                     let runner = self.clone();
-                    workers.spawn(async move { (id, runner.work(id).await) });
+                    workers.spawn(async move {
+                        let result = runner.work(id).await;
+                        (id, result.inspect_err(|problem| runner.outlet.note_failure(&runner.api, id, problem)))
+                    });
                 }
             }
             tokio::select! {

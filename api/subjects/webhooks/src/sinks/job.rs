@@ -6,9 +6,10 @@ use agora_actors::{BoxFuture, ReadView};
 use agora_api_base::{
     kinds::Sink,
     outlets::{self, Outlet, OutletWorker},
-    response::problem::ApiResult,
+    response::problem::{ApiResult, Problem},
     state::ApiState,
 };
+use agora_connectors::OutletFault;
 use agora_domain::{
     Document, Uid,
     document::{DocumentBody, DocumentId, DocumentRequest},
@@ -34,6 +35,12 @@ impl Outlet for SinkBoard {
 
     fn retain(&self, ids: &BTreeSet<Uid>) {
         self.runs.lock().retain(|id, _| ids.contains(id));
+    }
+
+    fn note_failure(&self, api: &ApiState, id: Uid, problem: &Problem) {
+        if let Some(run) = self.runs.lock().get_mut(&id) {
+            run.health.note_error(OutletFault::Internal.error(problem.detail.to_string()), api.shop.wall_ms());
+        }
     }
 
     fn answer(&self, _: &[u8], _: i64) -> Option<Vec<u8>> {

@@ -9,7 +9,7 @@ use agora_api_base::{
     response::problem::ApiResult,
     state::ApiState,
 };
-use agora_connectors::{OutletError, OutletFault};
+use agora_connectors::OutletError;
 use agora_domain::{
     Document, Uid,
     document::{DocumentId, DocumentRequest},
@@ -39,10 +39,7 @@ type SinkConnection = Option<(SinkTarget, Instant)>;
 impl OutletWorker for SinkWorker {
     fn deliver<'a>(&'a mut self, document: &'a Document) -> BoxFuture<'a, ApiResult<DocumentRequest>> {
         Box::pin(async move {
-            let action = self.follow(&document.read()?, document.version).await.inspect_err(|problem| {
-                let error = OutletFault::Internal.error(problem.detail.to_string());
-                self.with_run(|run| run.health.note_error(error, self.api.shop.wall_ms()));
-            })?;
+            let action = self.follow(&document.read()?, document.version).await?;
             Ok(DocumentRequest::perform::<Sink>(self.id, &action))
         })
     }
