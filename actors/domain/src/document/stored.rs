@@ -33,10 +33,6 @@ impl<T: DocumentBody> Stored<T> {
     pub fn request(&self, action: &T::Action) -> DocumentRequest {
         DocumentRequest::perform::<T>(self.id.uid(), action).if_version(self.version)
     }
-
-    pub fn removal(&self) -> DocumentRequest {
-        DocumentRequest::remove::<T>(self.id.uid()).if_version(self.version)
-    }
 }
 
 impl<T: DocumentBody> Deref for Stored<T> {

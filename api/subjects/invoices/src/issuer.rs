@@ -6,7 +6,7 @@
 
 use agora_actors::ReadView;
 use agora_api_base::{
-    documents::{find, json_text},
+    documents::find,
     kinds::ShopLook,
     response::{
         problem::{ApiResult, Code, Problem},
@@ -185,8 +185,8 @@ impl<'a> InvoiceIssuer<'a> {
             mark_missing_xml(self.api, paper);
         }
 
-        let sizes: Vec<usize> = invoicing.papers[known..].iter().map(|paper| json_text(paper).len()).collect();
-        if sizes.iter().any(|size| *size > BODY_BYTES_MAX) {
+        let creations: Vec<_> = invoicing.papers[known..].iter().map(DocumentRequest::create).collect();
+        if creations.iter().any(|creation| creation.json_bytes() > BODY_BYTES_MAX) {
             return Err(refused(&CodedRefusal::limit("the size of the invoice in bytes", BODY_BYTES_MAX)));
         }
         if invoicing.papers.len() > Invoice::PER_ORDER_MAX {
@@ -195,8 +195,8 @@ impl<'a> InvoiceIssuer<'a> {
         if invoicing.papers[known..].iter().any(|paper| paper.kind == InvoiceType::Invoice) {
             self.requests.push(billing.put(billing_version));
         }
-        self.requests.extend(invoicing.papers[known..].iter().map(DocumentRequest::create));
-        self.paper_bytes += sizes.iter().sum::<usize>();
+        self.paper_bytes += creations.iter().map(DocumentRequest::json_bytes).sum::<usize>();
+        self.requests.extend(creations);
         self.counter = counter;
         Ok(())
     }

@@ -6,10 +6,7 @@ use std::{mem, time::Duration};
 
 use agora_actors::Job;
 use agora_api_base::{
-    documents::{
-        json_text,
-        own_writes::{accepted, write_once},
-    },
+    documents::own_writes::{accepted, write_once},
     endpoint::disk_guard::check_room,
     kinds::{PriceCursor, PriceHistory},
     pacer::Pacer,
@@ -83,8 +80,9 @@ async fn store(api: &ApiState, replay: &mut PriceReplay) -> ApiResult<()> {
         }
 
         if has_changed {
-            bytes += json_text(&history).len();
-            requests.push(DocumentRequest::put(id, &history).if_version(if_version));
+            let put = DocumentRequest::put(id, &history).if_version(if_version);
+            bytes += put.json_bytes();
+            requests.push(put);
         }
         if bytes >= BATCH_BYTES_MAX {
             let began = Instant::now();
