@@ -62,6 +62,7 @@ struct ResentNotifications {
 }
 
 #[apply(ValidFields)]
+#[errors_first(before)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct FailedNotifications {

@@ -84,6 +84,7 @@ fn parameter(name: &str) -> Option<Value> {
 }
 
 #[apply(ValidFields)]
+#[errors_first(owner, lines, location_id)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "NewReservation")]

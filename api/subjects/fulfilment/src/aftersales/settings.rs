@@ -37,6 +37,14 @@ pub fn endpoints() -> Vec<Endpoint> {
 }
 
 #[apply(Patch)]
+#[errors_first(
+    return_address,
+    support_limit_minor,
+    support_daily_limit_minor,
+    auto_approve_max_minor,
+    flag_cases_per_month,
+    flag_rate_bps
+)]
 #[derive(Default, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 #[schemars(extend("minProperties" = 1))]

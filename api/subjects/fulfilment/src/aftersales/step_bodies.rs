@@ -47,6 +47,7 @@ impl CaseNote {
 }
 
 #[apply(ValidFields)]
+#[errors_first(amount, note)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CaseDecision {
@@ -199,6 +200,7 @@ fn inspected_units(check: &mut Check, row: usize, line: &InspectedLine) -> Optio
 }
 
 #[apply(ValidFields)]
+#[errors_first(carrier, tracking_no, location_id, note)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ReplacementParcel {

@@ -31,6 +31,7 @@ pub struct Cancellation {
 }
 
 #[apply(ValidFields)]
+#[errors_first(expected_total)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Payment {
@@ -56,10 +57,12 @@ impl Unchecked for DirectMethod {
             PaymentMethod::Balance | PaymentMethod::Mock | PaymentMethod::CashOnDelivery => return Some(method),
             PaymentMethod::BankTransfer | PaymentMethod::Manual(_) => {
                 ErrorText::new("must not be {name}: staff confirm a transfer with /confirm-payment")
+                    .with("name", method.as_str())
             }
-            _ => ErrorText::new("must not be {name}: begin such a payment with POST /payments"),
+            _ => ErrorText::new("must not be {name}: begin such a payment with POST /payments")
+                .with("name", method.as_str()),
         };
-        check.wrong(at, "INVALID", message.with("name", method.as_str()));
+        check.wrong(at, "INVALID", message);
         None
     }
 }

@@ -51,6 +51,22 @@ pub fn endpoints() -> Vec<Endpoint> {
 
 /// Null restores the default.
 #[apply(Patch)]
+#[errors_first(
+    payment_methods,
+    cash_on_delivery_max_minor,
+    bank_details,
+    flash_order_overtime,
+    bank_transfer_overtime,
+    confirm_overtime,
+    finish_overtime,
+    bank_transfer_max_minor,
+    unpaid_share_max_bps,
+    unpaid_allowance_units,
+    unpaid_orders_per_network_max,
+    abandoned_holds_max,
+    line_quantity_max,
+    coupons_per_order_max
+)]
 #[derive(Default, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 #[schemars(extend("minProperties" = 1))]

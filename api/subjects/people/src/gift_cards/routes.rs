@@ -131,6 +131,7 @@ async fn balance(call: Call, JsonBody(given): JsonBody<GiftCardCode>) -> ApiResu
 }
 
 #[apply(ValidFields)]
+#[errors_first(expires_at, email, note)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewGiftCard {
@@ -181,6 +182,7 @@ struct GiftCardPatch {
 }
 
 #[apply(ValidFields)]
+#[errors_first(reason)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct GiftCardAdjustment {
