@@ -25,7 +25,7 @@ use schemars::JsonSchema;
 
 pub use self::{
     arguments::{
-        Argument, JsonBody, NoBody, OptionalBody, OptionalSentBody, OptionalValid, SentBody, Valid, ValidBody,
+        Argument, JsonBody, Later, NoBody, OptionalBody, OptionalSentBody, OptionalValid, SentBody, Valid, ValidBody,
     },
     call::{Call, odd_answer, written_document},
     signature::{DeclaredReply, HandlerFn},
@@ -76,6 +76,8 @@ pub struct Endpoint {
     pub takes_file: bool,
     /// Whether the request body may be omitted.
     pub is_body_optional: bool,
+    /// Whether the handler receives the body itself.
+    is_body_later: bool,
     pub response: Option<BodyType>,
     pub(crate) further_response_fields: Vec<DeriveSchema>,
     /// The status of [`Self::response`].
@@ -130,6 +132,7 @@ impl Endpoint {
             further_request_fields: Vec::new(),
             takes_file: false,
             is_body_optional: false,
+            is_body_later: false,
             response: None,
             further_response_fields: Vec::new(),
             status: StatusCode::OK,
@@ -142,7 +145,7 @@ impl Endpoint {
         };
 
         declare(&mut endpoint);
-        if endpoint.request.is_some() {
+        if endpoint.request.is_some() && !endpoint.is_body_later {
             endpoint.handler = signature::with_body(start);
         }
         endpoint

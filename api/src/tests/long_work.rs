@@ -1,6 +1,6 @@
 //! Long work runs beside the threads that serve orders, and a network that causes much of it waits apart.
 
-use std::{thread, time::Duration};
+use std::{task::Poll, thread, time::Duration};
 
 use agora_api_base::{
     long_work::{WorkTurn, in_turns},
@@ -14,6 +14,7 @@ use futures_util::{
 use rustix::time::{ClockId, clock_gettime};
 
 use super::*;
+use crate::LimitsConfig;
 
 const GREEDY: &str = "192.0.2.1";
 const OTHER: &str = "192.0.2.2";
@@ -157,6 +158,21 @@ async fn uploads_that_stall_reject_no_order() {
     assert_eq!(upload("/api/v2/graphql", without_length).await.unwrap().status(), 200);
     let large = format!("{{\"name\": \"Tea\"}}{}", " ".repeat(100_000));
     bench.write(post("/api/v2/categories", json!({})).bytes(large)).await.expect(201);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_visitor_over_the_limit_is_rejected_before_the_upload() {
+    let limits = LimitsConfig { buyer_writes_per_minute: 1, ..LimitsConfig::default() };
+    let bench = Bench::with(ApiConfig { limits, ..ApiConfig::default() }).await;
+    let ask_for_reset = async |body: Body| {
+        let request = Request::post("/api/v2/auth/password-reset").header("content-type", "application/json");
+        let request = request.extension(PeerAddress(GREEDY.parse().unwrap())).body(body).unwrap();
+        bench.router.clone().oneshot(request).await.unwrap().status()
+    };
+    assert_eq!(ask_for_reset(Body::from("{}")).await, 400);
+
+    let unreadable = stream::poll_fn(|_| -> Poll<Option<std::io::Result<String>>> { panic!("the body was read") });
+    assert_eq!(ask_for_reset(Body::from_stream(unreadable)).await, 429);
 }
 
 /// woocommerce #62473, prestashop #34415 and #38320: crawlers that combined filters made the shop unavailable.

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use agora_api_base::{
     access::auth::Access,
-    endpoint::{Call, Endpoint, SentBody},
+    endpoint::{Call, Endpoint, Later, SentBody},
     forms::{NewBody, RuleWrite, replace::IGNORED},
     kinds::{LinkTarget, SectionKind, ShopLook},
     long_work::WorkTurn,
@@ -41,7 +41,7 @@ pub type MakePage = fn(&ApiState, &Visit, &StoreRows) -> ApiResult<Response>;
 
 pub fn endpoints(make: MakePage) -> Vec<Endpoint> {
     let path = |name: &str| (name == "path").then(|| like("/?lang=en", "The page of the shop to show. Default: `/`."));
-    let handler = move |call: Call, sent: ApiResult<SentBody<NewBody<ShopLook>>>| preview(call, sent, make);
+    let handler = move |call: Call, sent: Later<SentBody<NewBody<ShopLook>>>| preview(call, sent, make);
     vec![
         Endpoint::act(Method::POST, "/api/v2/config/look/preview", "previewLook", handler)
             .requires(Access::Shop)
@@ -103,8 +103,8 @@ async fn saved_links(call: Call) -> ApiResult<Json<LookLinks>> {
 }
 
 async fn preview(
-    call: Call,
-    sent: ApiResult<SentBody<NewBody<ShopLook>>>,
+    mut call: Call,
+    sent: Later<SentBody<NewBody<ShopLook>>>,
     make: MakePage,
 ) -> ApiResult<Json<LookPreview<'static>>> {
     let request = call.query()?.read_given("path", "a path of the shop such as /search", |text| {
@@ -113,7 +113,8 @@ async fn preview(
     })?;
     let (parts, ()) = request.unwrap_or_default().into_parts();
     let content = {
-        let mut write = RuleWrite::new(&call, &sent?).await?;
+        let sent = sent.receive(&mut call).await?;
+        let mut write = RuleWrite::new(&call, &sent).await?;
         if let Value::Object(fields) = &mut write.given {
             fields.retain(|name, _| !IGNORED.contains(&name.as_str()));
         }

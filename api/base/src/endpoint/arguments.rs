@@ -1,7 +1,7 @@
 //! The parts of a request that a handler can take as arguments, after its [`Call`].
 //!
 //! They are taken from left to right, and the first invalid one answers the request. Where a check
-//! of the handler must come first, it takes an `ApiResult` of the argument.
+//! of the handler must come first, it takes an `ApiResult` of the argument, or a [`Later`] body.
 
 use std::marker::PhantomData;
 
@@ -116,6 +116,27 @@ impl<B: DeserializeOwned + JsonSchema> Argument for OptionalBody<B> {
 
     fn take(_: &Call, sent: &ApiResult<Bytes>) -> ApiResult<Self> {
         Ok(Self(parse_or_empty(&sent.clone()?)?))
+    }
+}
+
+/// A body that is not received yet, so that a rate limit or a permission can reject the request before its upload.
+pub struct Later<A>(PhantomData<fn() -> A>);
+
+impl<A: Argument> Later<A> {
+    pub async fn receive(self, call: &mut Call) -> ApiResult<A> {
+        let sent = call.body().await;
+        A::take(call, &sent)
+    }
+}
+
+impl<A: Argument> Argument for Later<A> {
+    fn declare(endpoint: &mut Endpoint) {
+        A::declare(endpoint);
+        endpoint.is_body_later = true;
+    }
+
+    fn take(_: &Call, _: &ApiResult<Bytes>) -> ApiResult<Self> {
+        Ok(Self(PhantomData))
     }
 }
 

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use agora_actors::ReadView;
 use agora_api_base::{
     access::auth::Access,
-    endpoint::{Call, Endpoint, SentBody},
+    endpoint::{Call, Endpoint, Later, SentBody},
     forms::{
         Form, NewBody,
         replace::{self, ReplacedView},
@@ -103,9 +103,9 @@ async fn read(call: Call) -> ApiResult<Json<ReplacedView<ShopWords>>> {
 }
 
 async fn put(
-    call: Call,
+    mut call: Call,
     expected: ApiResult<Expected>,
-    sent: ApiResult<SentBody<NewBody<ShopWords>>>,
+    sent: Later<SentBody<NewBody<ShopWords>>>,
 ) -> ApiResult<Json<ReplacedView<ShopWords>>> {
     let id = ShopWords::id_of(language_of(&call)?);
     let accept = |words: &ShopWords| {
@@ -120,7 +120,9 @@ async fn put(
         }
         Ok(check.done(Some(()))?)
     };
-    let write = replace::begin(&call, id, expected?, &sent?).await?;
+    let expected = expected?;
+    let sent = sent.receive(&mut call).await?;
+    let write = replace::begin(&call, id, expected, &sent).await?;
     replace::finish(&FORM, &call, write, accept).await
 }
 
@@ -130,9 +132,9 @@ async fn read_names(call: Call) -> ApiResult<Json<ReplacedView<TranslatedNames>>
 }
 
 async fn put_names(
-    call: Call,
+    mut call: Call,
     expected: ApiResult<Expected>,
-    sent: ApiResult<SentBody<NewBody<TranslatedNames>>>,
+    sent: Later<SentBody<NewBody<TranslatedNames>>>,
 ) -> ApiResult<Json<ReplacedView<TranslatedNames>>> {
     let id = TranslatedNames::id_of(language_of(&call)?);
     let accept = |given: &TranslatedNames| {
@@ -142,7 +144,9 @@ async fn put_names(
         }
         Ok(check.done(Some(()))?)
     };
-    let write = replace::begin(&call, id, expected?, &sent?).await?;
+    let expected = expected?;
+    let sent = sent.receive(&mut call).await?;
+    let write = replace::begin(&call, id, expected, &sent).await?;
     replace::finish(&NAMES_FORM, &call, write, accept).await
 }
 

@@ -3,7 +3,7 @@
 use agora_api_base::{
     access::auth::Access,
     documents::{self, DocumentView, path_id},
-    endpoint::{Call, Endpoint, NoBody},
+    endpoint::{Call, Endpoint, Later, NoBody},
     request::{headers::Reading, parameters},
     response::{
         page::PageView,
@@ -86,7 +86,7 @@ async fn list(call: Call) -> ApiResult<Json<PageView<ListedAutomationRun>>> {
     .await
 }
 
-async fn retry(call: Call, body: ApiResult<NoBody>) -> ApiResult<Json<DocumentView<AutomationRun>>> {
+async fn retry(mut call: Call, body: Later<NoBody>) -> ApiResult<Json<DocumentView<AutomationRun>>> {
     let view = call.view(Reading::One).await?;
     let id = path_id::<AutomationRun>(&call)?;
     let run: AutomationRun = documents::find(&view, id)?.read()?;
@@ -95,7 +95,7 @@ async fn retry(call: Call, body: ApiResult<NoBody>) -> ApiResult<Json<DocumentVi
     }
     drop(view);
 
-    body?;
+    body.receive(&mut call).await?;
     perform(&call, id, AutomationRunAction::Retry).await
 }
 

@@ -4,7 +4,7 @@ use agora_actors::{Consistency, ReadError, ReadView};
 use agora_api_base::{
     access::{auth::Access, identity::read},
     documents::{self, DocumentView},
-    endpoint::{Call, Endpoint, NoBody, SentBody},
+    endpoint::{Call, Endpoint, Later, NoBody, SentBody},
     forms::{FormBody, RuleWrite},
     request::headers::Reading,
     response::{
@@ -193,11 +193,12 @@ fn body_of(call: &Call, write: &RuleWrite) -> ApiResult<BulkBody> {
 }
 
 async fn start(
-    call: Call,
-    sent: ApiResult<SentBody<FormBody<BulkBody>>>,
+    mut call: Call,
+    sent: Later<SentBody<FormBody<BulkBody>>>,
 ) -> ApiResult<Accepted<DocumentView<BulkChange>>> {
     call.require_level(AUDIT_LEVEL)?;
-    let write = RuleWrite::new(&call, &sent?).await?;
+    let sent = sent.receive(&mut call).await?;
+    let write = RuleWrite::new(&call, &sent).await?;
     let body = body_of(&call, &write);
     // A retry gets the stored answer, even if its body is no longer valid.
     let selected = select(&call, body).await;

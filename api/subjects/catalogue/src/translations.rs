@@ -6,7 +6,7 @@ use agora_actors::ReadView;
 use agora_api_base::{
     access::auth::Access,
     documents::{self, DeletedView, write_expected},
-    endpoint::{Call, Endpoint, SentBody},
+    endpoint::{Call, Endpoint, Later, SentBody},
     forms::{
         Form, NewBody, RuleWrite,
         replace::{self, ReplacedView},
@@ -304,12 +304,14 @@ async fn read(call: Call) -> ApiResult<Json<TranslationView>> {
 }
 
 async fn put(
-    call: Call,
+    mut call: Call,
     expected: ApiResult<Expected>,
-    sent: ApiResult<SentBody<NewBody<Translation>>>,
+    sent: Later<SentBody<NewBody<Translation>>>,
 ) -> ApiResult<Json<TranslationView>> {
     let place = TranslationPlace::of(&call).await?;
-    let mut write = replace::begin(&call, place.id(), expected?, &sent?).await?;
+    let expected = expected?;
+    let sent = sent.receive(&mut call).await?;
+    let mut write = replace::begin(&call, place.id(), expected, &sent).await?;
     if let Value::Object(fields) = &mut write.given {
         fields.retain(|name, _| !IGNORED.contains(&name.as_str()));
     }

@@ -6,7 +6,7 @@
 //! separately.
 
 use agora_api_base::{
-    endpoint::{Call, Endpoint, JsonBody},
+    endpoint::{Call, Endpoint, JsonBody, Later},
     request::checked_body::valid,
     response::{problem::ApiResult, typed::Json},
 };
@@ -58,9 +58,9 @@ pub struct MemberAddress {
     pub leader: Option<u64>,
 }
 
-async fn correct(call: Call, body: ApiResult<JsonBody<NewMemberAddress>>) -> ApiResult<Json<MemberAddress>> {
+async fn correct(mut call: Call, body: Later<JsonBody<NewMemberAddress>>) -> ApiResult<Json<MemberAddress>> {
     let id = node_of(&call)?;
-    let JsonBody(NewMemberAddress { peer, http }) = body?;
+    let JsonBody(NewMemberAddress { peer, http }) = body.receive(&mut call).await?;
     // If the HTTP address is missing, the peer address is checked twice, so that there are no
     // additional errors.
     let checked = valid(NewMember {

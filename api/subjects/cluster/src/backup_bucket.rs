@@ -7,7 +7,7 @@ use std::fmt;
 use agora_api_base::{
     access::auth::Access,
     config::BackupPlace,
-    endpoint::{Call, Endpoint, Valid},
+    endpoint::{Call, Endpoint, Later, Valid},
     request::{check::Check, inputs::Unchecked},
     response::{
         problem::{ApiResult, Code, FieldError, Problem},
@@ -101,13 +101,13 @@ impl Unchecked for BackupBucket {
     }
 }
 
-async fn connect(call: Call, body: ApiResult<Valid<BackupBucket>>) -> ApiResult<Json<ConnectedBucket>> {
+async fn connect(mut call: Call, body: Later<Valid<BackupBucket>>) -> ApiResult<Json<ConnectedBucket>> {
     if !call.requester().is_owner() {
         let detail = "only an owner who has signed in connects a bucket; on a host, run `agora config set`";
         return Err(Problem::new(Code::Forbidden, detail));
     }
 
-    let Valid((target, secret)) = body?;
+    let Valid((target, secret)) = body.receive(&mut call).await?;
     let present = backups_in_force(&call.api);
     let mut changes = changes_for(&target, &secret);
 

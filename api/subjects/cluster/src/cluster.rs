@@ -11,7 +11,7 @@ use agora_actors::Member;
 use agora_api_base::{
     access::auth::Access,
     duties::{JOINING, READER, SPARE, STANDBY, VOTER, duty, known_roster},
-    endpoint::{Call, Endpoint, NoBody, OptionalBody, Valid},
+    endpoint::{Call, Endpoint, Later, NoBody, OptionalBody, Valid},
     kinds::{Awaited, JoinsAs, Roster},
     request::{check::Check, fields::Whole, inputs::Unchecked},
     response::{
@@ -455,9 +455,9 @@ async fn add(call: Call, Valid(given): Valid<NewMember>) -> ApiResult<Json<Clust
     Ok(show(&call))
 }
 
-async fn promote(call: Call, body: ApiResult<NoBody>) -> ApiResult<Json<ClusterStatus>> {
+async fn promote(mut call: Call, body: Later<NoBody>) -> ApiResult<Json<ClusterStatus>> {
     let id = node_of(&call)?;
-    body?;
+    body.receive(&mut call).await?;
     roster::check_may_vote(&call.api, id).await?;
     call.api.shop.cluster().promote(id).await.map_err(refused)?;
     Ok(show(&call))

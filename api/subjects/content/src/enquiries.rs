@@ -5,7 +5,7 @@
 use agora_api_base::{
     access::auth::Access,
     documents::{self, DocumentView, find, sorted_page_of},
-    endpoint::{Call, Endpoint, NoBody, SentBody, written_document},
+    endpoint::{Call, Endpoint, Later, NoBody, SentBody, written_document},
     kinds::{Enquiry, EnquiryAction, ShopLook},
     request::{
         body::Nothing,
@@ -65,6 +65,7 @@ pub fn endpoints() -> Vec<Endpoint> {
 }
 
 #[apply(ValidFields)]
+#[errors_first(text)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewEnquiry {
@@ -107,9 +108,9 @@ impl EnquiryView {
     }
 }
 
-async fn receive(call: Call, sent: ApiResult<SentBody<NewEnquiry>>) -> ApiResult<Accepted<Nothing>> {
+async fn receive(mut call: Call, sent: Later<SentBody<NewEnquiry>>) -> ApiResult<Accepted<Nothing>> {
     call.count_write()?;
-    let Checked::<NewEnquiry> { name, email, text } = sent?.valid()?;
+    let Checked::<NewEnquiry> { name, email, text } = sent.receive(&mut call).await?.valid()?;
     let text = text.trim().to_owned();
 
     let view = call.view(Reading::One).await?;

@@ -6,7 +6,7 @@ use agora_api_base::{
         auth::Principal, contact_data::masked_email, guest_accounts::GuestMove, identity::read, mail_links::sends_mail,
     },
     documents::json_text,
-    endpoint::{Call, Endpoint, Valid},
+    endpoint::{Call, Endpoint, Later, Valid},
     kinds::{Addressee, Notification, Scene},
     request::{
         checked_body::{ValidFields, apply},
@@ -53,9 +53,9 @@ struct NewCustomerEmail {
     email: BuyerEmail,
 }
 
-async fn change(call: Call, body: ApiResult<Valid<NewCustomerEmail>>) -> ApiResult<Json<CustomerView>> {
+async fn change(mut call: Call, body: Later<Valid<NewCustomerEmail>>) -> ApiResult<Json<CustomerView>> {
     let id = call.account_id()?;
-    let email = body?.0.email;
+    let email = body.receive(&mut call).await?.0.email;
     let key = call.key_of_content(json_text(&(id.to_string(), &email)).as_bytes())?;
     ensure_customer(&call, id).await?;
     let view = read(&call.api, Consistency::Linearizable, None).await?;

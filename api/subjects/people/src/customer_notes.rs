@@ -9,7 +9,7 @@ use agora_api_base::{
         identity,
     },
     documents::{self, DocumentView, json_text, sorted_page_of},
-    endpoint::{Call, Endpoint, Valid},
+    endpoint::{Call, Endpoint, Later, Valid},
     request::{
         check::Check,
         checked_body::{CheckedRule, ValidFields, apply},
@@ -71,9 +71,9 @@ impl CheckedRule for NewCustomerNote {
     }
 }
 
-async fn add(call: Call, body: ApiResult<Valid<NewCustomerNote>>) -> ApiResult<Created<DocumentView<CustomerNote>>> {
+async fn add(mut call: Call, body: Later<Valid<NewCustomerNote>>) -> ApiResult<Created<DocumentView<CustomerNote>>> {
     let customer_id = call.account_id()?;
-    let text = body?.0.text;
+    let text = body.receive(&mut call).await?.0.text;
     // The author is not part of the fingerprint, because a name can change before a retry.
     let key = call.key_of_content(json_text(&(customer_id.to_string(), &text)).as_bytes())?;
     let view = identity::read(&call.api, Consistency::Linearizable, None).await?;

@@ -11,7 +11,7 @@ use agora_api_base::{
         misuse::WatchedClient,
         tokens::readable_password,
     },
-    endpoint::{Call, Endpoint, NoBody, SentBody},
+    endpoint::{Call, Endpoint, Later, NoBody, SentBody},
     request::{
         check::Check,
         cursor::Cursor,
@@ -389,9 +389,9 @@ pub async fn describe(call: &Call, rows: &ReadView, id: AccountId) -> ApiResult<
     Ok((CustomerView::read(call, rows, &account, &figures, currency)?, index))
 }
 
-async fn patch(call: Call, sent: ApiResult<SentBody<CustomerPatch>>) -> ApiResult<Json<CustomerView>> {
+async fn patch(mut call: Call, sent: Later<SentBody<CustomerPatch>>) -> ApiResult<Json<CustomerView>> {
     let id = call.account_id()?;
-    let given = sent?.parse()?;
+    let given = sent.receive(&mut call).await?.parse()?;
     let mut check = Check::default();
     if given.is_empty() && !call.has_annotation() {
         check.wrong("", "REQUIRED", "must have at least one field");
@@ -433,9 +433,9 @@ struct CustomerPassword {
     password: String,
 }
 
-async fn reset_password(call: Call, body: ApiResult<NoBody>) -> ApiResult<Json<CustomerPassword>> {
+async fn reset_password(mut call: Call, body: Later<NoBody>) -> ApiResult<Json<CustomerPassword>> {
     let id = call.account_id()?;
-    body?;
+    body.receive(&mut call).await?;
     let password = readable_password(&call.secret("password", &id.to_string())?);
     let password_hash = salted_hash(&call, password.clone()).await?;
     let plain = CustomerAction::SetPassword { password_hash: password_hash.clone() };

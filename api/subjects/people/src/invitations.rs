@@ -6,7 +6,7 @@ use agora_api_base::{
         auth::Access,
         identity::{read, read_session},
     },
-    endpoint::{Call, Endpoint, NoBody},
+    endpoint::{Call, Endpoint, Later, NoBody},
     kinds::Scene,
     request::{body::Nothing, headers::Reading},
     response::{
@@ -79,9 +79,9 @@ async fn read_progress(call: Call) -> ApiResult<Json<CustomerInvitations>> {
     Ok(Json::new(&progress(&view)?).read(&view))
 }
 
-async fn invite_one(call: Call, body: ApiResult<NoBody>) -> ApiResult<Accepted<Nothing>> {
+async fn invite_one(mut call: Call, body: Later<NoBody>) -> ApiResult<Accepted<Nothing>> {
     let id = call.account_id()?;
-    body?;
+    body.receive(&mut call).await?;
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     view.account(id)?.ok_or_else(|| Problem::not_found(AccountId::KIND, id.to_string()))?;
     let customer = view.stored::<Customer>(id.0)?.ok_or_else(cannot_invite)?;

@@ -7,7 +7,7 @@ use agora_api_base::{
         identity::read,
         mail_links::{LinkHolder, LinkPurpose, holder_of},
     },
-    endpoint::{Call, Endpoint, SentBody, written_document},
+    endpoint::{Call, Endpoint, Later, SentBody, written_document},
     kinds::{Addressee, MessageRecipient, Scene},
     request::{
         body::Nothing,
@@ -257,11 +257,11 @@ fn keeps_unasked(view: &ReadView, customer: &Customer) -> ApiResult<bool> {
 }
 
 async fn send_link<P: ResettablePerson>(
-    call: Call,
-    sent: ApiResult<SentBody<PasswordResetRequest>>,
+    mut call: Call,
+    sent: Later<SentBody<PasswordResetRequest>>,
 ) -> ApiResult<Accepted<Nothing>> {
     call.count_write()?;
-    let email = sent?.valid()?.email;
+    let email = sent.receive(&mut call).await?.valid()?.email;
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     let (mails, code) = (Mails::new(&call.api, &view)?, P::code_with(&email));
     if let Some(document) = view.document_by_code::<P>(&code)? {
@@ -277,11 +277,11 @@ async fn send_link<P: ResettablePerson>(
 }
 
 async fn check_link<P: ResettablePerson>(
-    call: Call,
-    sent: ApiResult<SentBody<MailLink>>,
+    mut call: Call,
+    sent: Later<SentBody<MailLink>>,
 ) -> ApiResult<Json<CheckedLink>> {
     call.count_write()?;
-    let MailLink { token } = sent?.parse()?;
+    let MailLink { token } = sent.receive(&mut call).await?.parse()?;
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     let (_, person) = holder_of::<P>(&call.api, &view, LinkPurpose::Password, &token)?;
     let shop_name = settings_in(&view, &call.api.shop)?.name;
@@ -291,10 +291,10 @@ async fn check_link<P: ResettablePerson>(
 
 async fn use_link<P: ResettablePerson>(
     mut call: Call,
-    sent: ApiResult<SentBody<PasswordByLink>>,
+    sent: Later<SentBody<PasswordByLink>>,
 ) -> ApiResult<Json<P::View>> {
     call.count_write()?;
-    let given = sent?.valid()?;
+    let given = sent.receive(&mut call).await?.valid()?;
     let mut attempts = 0;
     let written = loop {
         let view = read(&call.api, Consistency::Linearizable, None).await?;

@@ -3,7 +3,7 @@
 use agora_api_base::{
     access::{auth::Access, permissions::OpenTo},
     documents,
-    endpoint::{Call, Endpoint, Valid, odd_answer},
+    endpoint::{Call, Endpoint, Later, Valid, odd_answer},
     request::{
         checked_body::{ValidFields, apply},
         headers::{self, Reading},
@@ -143,11 +143,11 @@ async fn read(call: Call) -> ApiResult<Json<AccountWalletView>> {
 }
 
 async fn adjust(
-    call: Call,
-    body: ApiResult<Valid<WalletAdjustment>>,
+    mut call: Call,
+    body: Later<Valid<WalletAdjustment>>,
 ) -> ApiResult<OrPending<Json<AccountWalletView>, WalletCreditView>> {
     let account = call.account_id()?;
-    let Valid(given) = body?;
+    let Valid(given) = body.receive(&mut call).await?;
     let command = Command::AdjustWallet { account, amount: given.amount, reason: given.reason.unwrap_or_default() };
     let written = call.write(command).await?;
     if let Answer::Document(_) = &written.answer {

@@ -5,7 +5,7 @@ use agora_actors::ReadView;
 use agora_api_base::{
     access::auth::Access,
     documents::json_text,
-    endpoint::{Call, Endpoint, SentBody, written_document},
+    endpoint::{Call, Endpoint, Later, SentBody, written_document},
     forms::{Form, RuleReader, RuleWrite, replace, without_faults},
     request::{body::parse, headers::Reading},
     response::{
@@ -187,9 +187,10 @@ async fn read(call: Call) -> ApiResult<Json<AppliedCountryView>> {
     Ok(Json::new(&body).read(&rows))
 }
 
-async fn apply(call: Call, sent: ApiResult<SentBody<CountryChoice>>) -> ApiResult<Json<AppliedCountryView>> {
+async fn apply(mut call: Call, sent: Later<SentBody<CountryChoice>>) -> ApiResult<Json<AppliedCountryView>> {
     let is_dry_run = call.query()?.read("dry_run", "true or false", |text| text.parse().ok())? == Some(true);
-    let write = RuleWrite::new(&call, &sent?).await?;
+    let sent = sent.receive(&mut call).await?;
+    let write = RuleWrite::new(&call, &sent).await?;
     let now_ms = call.api.shop.wall_ms();
 
     if is_dry_run {

@@ -3,7 +3,7 @@
 use agora_actors::{OrderFilter, QuoteOptions};
 use agora_api_base::{
     access::{auth::Access, permissions::OpenTo},
-    endpoint::{Call, Endpoint, JsonBody, odd_answer},
+    endpoint::{Call, Endpoint, JsonBody, Later, odd_answer},
     request::{
         check::Check,
         cursor::Cursor,
@@ -108,9 +108,9 @@ fn requested_purchase(call: &Call, given: AgentRestockBody) -> ApiResult<Purchas
     Ok(check.done(purchase)?)
 }
 
-async fn quote(call: Call, body: ApiResult<JsonBody<AgentRestockBody>>) -> ApiResult<Json<QuoteView<'static>>> {
+async fn quote(mut call: Call, body: Later<JsonBody<AgentRestockBody>>) -> ApiResult<Json<QuoteView<'static>>> {
     call.check_open()?;
-    let JsonBody(given) = body?;
+    let JsonBody(given) = body.receive(&mut call).await?;
     let mut purchase = requested_purchase(&call, given)?;
     let (_, agent) = agent_to_read(&call).await?;
     let rejected = |rejection: Rejection| Box::new(Problem::from(&rejection));

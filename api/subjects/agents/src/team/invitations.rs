@@ -3,7 +3,7 @@
 use agora_actors::{Consistency, ReadView, Written};
 use agora_api_base::{
     access::{auth::Access, identity},
-    endpoint::{Call, Endpoint, JsonBody, OptionalValid, Valid, written_document},
+    endpoint::{Call, Endpoint, JsonBody, Later, OptionalValid, Valid, written_document},
     request::{
         as_sent::SentRequest,
         checked_body::{ValidFields, apply},
@@ -119,9 +119,9 @@ async fn find_sent(call: &Call, sent: &Value) -> ApiResult<SentRequest> {
     SentRequest::find(call, &identity::read(&call.api, Consistency::Linearizable, None).await?, None, sent)
 }
 
-async fn apply(call: Call, body: ApiResult<OptionalValid<AgentApplication>>) -> ApiResult<Created<AgentView>> {
+async fn apply(mut call: Call, body: Later<OptionalValid<AgentApplication>>) -> ApiResult<Created<AgentView>> {
     let account = AccountId(call.caller.person()?);
-    let Valid(given) = body?;
+    let Valid(given) = body.receive(&mut call).await?;
     let as_sent = json!({"name": given.name, "application": given.application, "invite_code": given.invite_code});
     let sent = find_sent(&call, &as_sent).await?;
     if let Some(written) = sent.answer()? {
@@ -169,9 +169,9 @@ fn show_bound(call: &Call, written: &Written) -> ApiResult<Json<ReferrerView>> {
     Ok(referrer_view(&rows, customer.account_id, customer.referrer_id)?.written(written))
 }
 
-async fn bind(call: Call, body: ApiResult<JsonBody<NewReferrer>>) -> ApiResult<Json<ReferrerView>> {
+async fn bind(mut call: Call, body: Later<JsonBody<NewReferrer>>) -> ApiResult<Json<ReferrerView>> {
     let account = AccountId(call.caller.person()?);
-    let JsonBody(NewReferrer { invite_code }) = body?;
+    let JsonBody(NewReferrer { invite_code }) = body.receive(&mut call).await?;
     let as_sent = json!({"invite_code": invite_code});
     let sent = find_sent(&call, &as_sent).await?;
     let written = if let Some(written) = sent.answer()? {
@@ -183,9 +183,9 @@ async fn bind(call: Call, body: ApiResult<JsonBody<NewReferrer>>) -> ApiResult<J
     show_bound(&call, &written)
 }
 
-async fn rebind(call: Call, body: ApiResult<Valid<ReferrerChange>>) -> ApiResult<Json<ReferrerView>> {
+async fn rebind(mut call: Call, body: Later<Valid<ReferrerChange>>) -> ApiResult<Json<ReferrerView>> {
     let account = call.account_id()?;
-    let referrer = body?.0.referrer_id.map(PrefixedId::uid);
+    let referrer = body.receive(&mut call).await?.0.referrer_id.map(PrefixedId::uid);
     // The response names the agent, which this node may not have applied yet.
     identity::read(&call.api, Consistency::Linearizable, None).await?;
     let request = TeamRequest::Rebind { account, referrer, by: call.principal().public_name() };

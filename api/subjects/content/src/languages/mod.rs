@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use agora_api_base::{
     access::auth::Access,
     documents::DeletedView,
-    endpoint::{Call, Endpoint, SentBody},
+    endpoint::{Call, Endpoint, Later, SentBody},
     request::headers::Reading,
     response::{
         problem::{ApiResult, Code, Problem},
@@ -165,13 +165,13 @@ struct LanguageUploadResult {
     ignored: Vec<String>,
 }
 
-async fn put(call: Call, sent: ApiResult<SentBody<LanguageUpload>>) -> ApiResult<Json<LanguageUploadResult>> {
+async fn put(mut call: Call, sent: Later<SentBody<LanguageUpload>>) -> ApiResult<Json<LanguageUploadResult>> {
     if !call.may(Permission::StaffWrite) {
         let detail = "an upload can reword password resets, so it needs the permission staff:write: ask an owner";
         return Err(Problem::new(Code::Forbidden, detail));
     }
 
-    let sent = sent?;
+    let sent = sent.receive(&mut call).await?;
     let given = sent.parse()?;
     let is_retry = call.is_retry(&call.view(Reading::One).await?)?;
     let has_language = |id| is_retry || call.api.languages().find(id).is_some();

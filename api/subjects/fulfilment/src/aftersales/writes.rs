@@ -4,7 +4,7 @@ use agora_actors::{CaseError, Consistency, ReadView, Written};
 use agora_api_base::{
     access::identity,
     documents::location,
-    endpoint::{Call, Endpoint, SentBody, written_document},
+    endpoint::{Call, Endpoint, Later, SentBody, written_document},
     request::headers::Reading,
     response::{
         problem::{ApiResult, Code, Problem},
@@ -53,9 +53,9 @@ fn asks_for_dry_run(call: &Call) -> ApiResult<bool> {
     Ok(call.query()?.read("dry_run", "true or false", |text| text.parse().ok())? == Some(true))
 }
 
-pub async fn open(call: Call, sent: ApiResult<SentBody<CaseBody>>) -> ApiResult<Created<AftersaleOrPreview<'static>>> {
+pub async fn open(mut call: Call, sent: Later<SentBody<CaseBody>>) -> ApiResult<Created<AftersaleOrPreview<'static>>> {
     let is_dry_run = asks_for_dry_run(&call)?;
-    let request = sent?.parse()?.into_request(is_dry_run)?;
+    let request = sent.receive(&mut call).await?.parse()?.into_request(is_dry_run)?;
     if request.ignore_window && !is_manager(&call) {
         return Err(Problem::new(Code::Forbidden, "ignore_window needs the permission refunds:write"));
     }
@@ -106,9 +106,9 @@ pub fn step<B: JsonSchema + 'static, const IS_OPTIONAL: bool>(
     operation: &'static str,
     read: fn(&SentBody<B, IS_OPTIONAL>) -> NotedStep,
 ) -> Endpoint {
-    let handler = move |call: Call, id: DocumentId<Aftersale>, sent: ApiResult<SentBody<B, IS_OPTIONAL>>| async move {
+    let handler = move |mut call: Call, id: DocumentId<Aftersale>, sent: Later<SentBody<B, IS_OPTIONAL>>| async move {
         let is_dry_run = asks_for_dry_run(&call)?;
-        let (step, note, expected) = read(&sent?)?;
+        let (step, note, expected) = read(&sent.receive(&mut call).await?)?;
         check_caller(&call, id, &step).await?;
         if is_dry_run {
             return preview_step(&call, id, &step).await;

@@ -11,7 +11,7 @@ use agora_api_base::{
     access::identity::read,
     config::ApiConfig,
     documents::json_text,
-    endpoint::{Call, OptionalValid, SentBody, Valid},
+    endpoint::{Call, Later, OptionalValid, SentBody, Valid},
     parts::Part,
     request::{
         check::Check,
@@ -69,6 +69,7 @@ impl Part for StatementTurns {
 }
 
 #[apply(ValidFields)]
+#[errors_first(name, order_no, items)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewRevocation {
@@ -112,11 +113,12 @@ impl Unchecked for RevokedUnits {
 }
 
 pub async fn from_form(
-    call: Call,
-    sent: ApiResult<SentBody<NewRevocation>>,
+    mut call: Call,
+    sent: Later<SentBody<NewRevocation>>,
 ) -> ApiResult<Accepted<RevocationReceived>> {
     call.count_write()?;
-    let Checked::<NewRevocation> { name, order_no: stated_no, email, items } = sent?.valid()?;
+    let Checked::<NewRevocation> { name, order_no: stated_no, email, items } =
+        sent.receive(&mut call).await?.valid()?;
     let items = items.unwrap_or_default().trim().to_owned();
     call.count_revocation()?;
 

@@ -9,7 +9,7 @@ use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
     access::identity::read,
     documents::create_once,
-    endpoint::{Call, Endpoint, SentBody},
+    endpoint::{Call, Endpoint, Later, SentBody},
     kinds::{Notification, Scene},
     request::{
         body::Nothing,
@@ -72,9 +72,9 @@ struct SubscriptionConfirmation {
     token: String,
 }
 
-async fn request(call: Call, sent: ApiResult<SentBody<SubscriptionRequest>>) -> ApiResult<Accepted<Nothing>> {
+async fn request(mut call: Call, sent: Later<SentBody<SubscriptionRequest>>) -> ApiResult<Accepted<Nothing>> {
     call.count_write()?;
-    let email = sent?.valid()?.email;
+    let email = sent.receive(&mut call).await?.valid()?.email;
     call.count_restock_request()?;
 
     let view = read(&call.api, Consistency::Linearizable, None).await?;
@@ -154,9 +154,9 @@ pub fn variables(
     }))
 }
 
-async fn confirm(call: Call, sent: ApiResult<SentBody<SubscriptionConfirmation>>) -> ApiResult<Accepted<Nothing>> {
+async fn confirm(mut call: Call, sent: Later<SentBody<SubscriptionConfirmation>>) -> ApiResult<Accepted<Nothing>> {
     call.count_write()?;
-    let SubscriptionConfirmation { token } = sent?.parse()?;
+    let SubscriptionConfirmation { token } = sent.receive(&mut call).await?.parse()?;
     let expired = || Problem::new(Code::LinkExpired, "the link has expired: sign up again");
     let id = call.api.tokens.linked_id(TOKEN_PURPOSE, &token).ok_or_else(expired)?;
 

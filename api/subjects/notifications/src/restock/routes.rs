@@ -10,7 +10,7 @@ use agora_api_base::{
     access::{identity::read, mail_links::announces_stock},
     config::ApiConfig,
     documents::create_once,
-    endpoint::{Call, Endpoint, SentBody},
+    endpoint::{Call, Endpoint, Later, SentBody},
     kinds::{RestockAction, RestockRequest, RestockStatus},
     parts::Part,
     request::{
@@ -144,9 +144,9 @@ fn check_sold_out(call: &Call, view: &ReadView, sku: SkuId) -> ApiResult<()> {
     }
 }
 
-async fn request(call: Call, sent: ApiResult<SentBody<NewRestockRequest>>) -> ApiResult<Accepted<RestockRequested>> {
+async fn request(mut call: Call, sent: Later<SentBody<NewRestockRequest>>) -> ApiResult<Accepted<RestockRequested>> {
     call.count_write()?;
-    let Checked::<NewRestockRequest> { sku_id, email, token } = sent?.valid()?;
+    let Checked::<NewRestockRequest> { sku_id, email, token } = sent.receive(&mut call).await?.valid()?;
     let token_hash = token.as_deref().map(RestockRequest::hash_of_token);
     call.require_level(AUDIT_LEVEL)?;
     call.count_restock_request()?;
@@ -194,9 +194,9 @@ async fn request(call: Call, sent: ApiResult<SentBody<NewRestockRequest>>) -> Ap
     Ok(Accepted::new(&body))
 }
 
-async fn confirm(call: Call, sent: ApiResult<SentBody<RestockConfirmation>>) -> ApiResult<Accepted<Nothing>> {
+async fn confirm(mut call: Call, sent: Later<SentBody<RestockConfirmation>>) -> ApiResult<Accepted<Nothing>> {
     call.count_write()?;
-    let RestockConfirmation { token } = sent?.parse()?;
+    let RestockConfirmation { token } = sent.receive(&mut call).await?.parse()?;
     let expired = || Problem::new(Code::LinkExpired, "the link or its request has expired: make the request again");
     let mailbox = confirmation::mailbox_in(&call.api, &token).ok_or_else(expired)?;
     let mut known =
@@ -214,9 +214,9 @@ async fn confirm(call: Call, sent: ApiResult<SentBody<RestockConfirmation>>) -> 
     Ok(crate::empty_reply())
 }
 
-async fn withdraw(call: Call, sent: ApiResult<SentBody<RestockWithdrawal>>) -> ApiResult<Accepted<Nothing>> {
+async fn withdraw(mut call: Call, sent: Later<SentBody<RestockWithdrawal>>) -> ApiResult<Accepted<Nothing>> {
     call.count_write()?;
-    let token = sent?.valid()?.token;
+    let token = sent.receive(&mut call).await?.valid()?.token;
     let hash = RestockRequest::hash_of_token(&token);
     let list = mailbox_in(&call.api, &token).map_or(RestockRequest::with_token(&hash), RestockRequest::of_mailbox);
     withdraw_all(&call, list).await

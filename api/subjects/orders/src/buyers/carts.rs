@@ -8,7 +8,7 @@ use agora_api_base::{
         permissions::OpenTo,
     },
     documents::json_text,
-    endpoint::{Call, Endpoint, JsonBody, OptionalSentBody, Valid, written_document},
+    endpoint::{Call, Endpoint, JsonBody, Later, OptionalSentBody, Valid, written_document},
     kinds::CartReminder,
     request::{
         as_sent::SentRequest,
@@ -128,9 +128,9 @@ struct CartRestoration {
     token: String,
 }
 
-async fn open(call: Call, sent: ApiResult<OptionalSentBody<NewCart>>) -> ApiResult<CartReply<201>> {
+async fn open(mut call: Call, sent: Later<OptionalSentBody<NewCart>>) -> ApiResult<CartReply<201>> {
     call.check_public()?;
-    let mut given = sent?.parse()?;
+    let mut given = sent.receive(&mut call).await?.parse()?;
     let mut check = Check::default();
     let named = check.value("/user_id", given.user_id.take());
     let own = if let Principal::Customer(own) = call.principal() { Some(own) } else { None };

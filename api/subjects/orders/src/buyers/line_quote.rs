@@ -2,7 +2,7 @@
 
 use agora_api_base::{
     access::{auth::Access, permissions::OpenTo},
-    endpoint::{Call, Endpoint, SentBody},
+    endpoint::{Call, Endpoint, Later, SentBody},
     request::{
         checked_body::{ValidFields, apply},
         headers::Reading,
@@ -54,9 +54,9 @@ struct LineQuote {
     surcharge: MoneyView,
 }
 
-async fn quote(call: Call, sent: ApiResult<SentBody<LineQuoteRequest>>) -> ApiResult<Json<LineQuote>> {
+async fn quote(mut call: Call, sent: Later<SentBody<LineQuoteRequest>>) -> ApiResult<Json<LineQuote>> {
     call.api.limits.count_page_view(call.network.filter(|_| call.caller.is_buyer()))?;
-    let given = sent?.valid()?;
+    let given = sent.receive(&mut call).await?.valid()?;
     let values = given.fields.unwrap_or_default().applied_to(FieldValues::new());
 
     let view = call.view(Reading::Many).await?;

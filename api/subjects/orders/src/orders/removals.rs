@@ -3,7 +3,7 @@
 use std::{fmt, sync::Arc};
 
 use agora_api_base::{
-    endpoint::{Call, Endpoint, Valid},
+    endpoint::{Call, Endpoint, Later, Valid},
     request::{
         checked_body::{Check, Unchecked},
         headers::Reading,
@@ -68,10 +68,10 @@ impl Unchecked for RemovalBody {
     }
 }
 
-async fn remove(call: Call, given: ApiResult<Valid<RemovalBody>>) -> ApiResult<Json<OrderView<'static>>> {
+async fn remove(mut call: Call, given: Later<Valid<RemovalBody>>) -> ApiResult<Json<OrderView<'static>>> {
     let is_dry_run = call.query()?.read("dry_run", "true or false", |text| text.parse().ok())? == Some(true);
     let order = call.order_in_path()?;
-    let Valid(removal) = given?;
+    let Valid(removal) = given.receive(&mut call).await?;
     if is_dry_run {
         return preview(&call, order, removal).await;
     }

@@ -2,7 +2,7 @@
 
 use agora_api_base::{
     access::auth::Access,
-    endpoint::{Call, Endpoint, OptionalBody, Valid},
+    endpoint::{Call, Endpoint, Later, OptionalBody, Valid},
     request::{
         checked_body::{ValidFields, apply},
         headers::Reading,
@@ -133,9 +133,9 @@ async fn correct(
 }
 
 /// A second correction changes nothing, so a repeated request needs no stored response.
-async fn correct_all(call: Call, given: ApiResult<Valid<TaxCorrectionBatch>>) -> ApiResult<Json<TaxCorrectionResults>> {
+async fn correct_all(mut call: Call, given: Later<Valid<TaxCorrectionBatch>>) -> ApiResult<Json<TaxCorrectionResults>> {
     call.key_hash()?;
-    let Valid(batch) = given?;
+    let Valid(batch) = given.receive(&mut call).await?;
 
     let mut results = TaxCorrectionResults::default();
     let mut index = 0;

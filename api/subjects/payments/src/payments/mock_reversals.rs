@@ -3,7 +3,7 @@
 
 use agora_actors::Consistency;
 use agora_api_base::{
-    endpoint::{Call, Endpoint, Valid},
+    endpoint::{Call, Endpoint, Later, Valid},
     request::{
         checked_body::{ValidFields, apply},
         inputs::{FreeText, Label, Plain},
@@ -48,9 +48,9 @@ struct MockReversalBody {
     reason: Option<FreeText>,
 }
 
-async fn reverse(call: Call, given: ApiResult<Valid<MockReversalBody>>) -> ApiResult<Json<ReversalView>> {
+async fn reverse(mut call: Call, given: Later<Valid<MockReversalBody>>) -> ApiResult<Json<ReversalView>> {
     let payment = call.parsed("pay_no", Payment::KIND.name, parse_pay_no)?;
-    let Valid(given) = given?;
+    let Valid(given) = given.receive(&mut call).await?;
     let reason = given.reason.unwrap_or_default();
     let report = ReversalReport { reason, ..ReversalReport::new(given.provider_ref, given.status, given.amount) };
 

@@ -8,7 +8,7 @@ use agora_api_base::{
         auth::{Access, Principal},
         permissions::OpenTo,
     },
-    endpoint::{Call, Endpoint, NoBody, SentBody, written_document},
+    endpoint::{Call, Endpoint, Later, NoBody, SentBody, written_document},
     request::{
         headers::{self, Reading},
         parameters,
@@ -46,7 +46,7 @@ const BUYER_QUERY_PAUSE_MS: i64 = 5_000;
 
 pub fn endpoints() -> Vec<Endpoint> {
     let starting = |path, operation, provider| {
-        let handler = move |call: Call, sent: ApiResult<SentBody<NewPaymentBody>>| start(call, sent, provider);
+        let handler = move |call: Call, sent: Later<SentBody<NewPaymentBody>>| start(call, sent, provider);
         Endpoint::write(Method::POST, path, operation, handler).reads(&["wait"])
     };
     vec![
@@ -134,12 +134,12 @@ fn parameter(name: &str) -> Option<Value> {
 }
 
 async fn start(
-    call: Call,
-    sent: ApiResult<SentBody<NewPaymentBody>>,
+    mut call: Call,
+    sent: Later<SentBody<NewPaymentBody>>,
     default_provider: Option<PaymentMethod>,
 ) -> ApiResult<Created<AttemptView>> {
     let wait = call.query()?.wait()?.unwrap_or(PROVIDER_WAIT);
-    let (mut request, mut choices, proof) = sent?.parse()?.read(default_provider)?;
+    let (mut request, mut choices, proof) = sent.receive(&mut call).await?.parse()?.read(default_provider)?;
     let command = |request: NewPayment, choices: AttemptChoices| {
         let (request, is_plain) = (Box::new(request), choices == AttemptChoices::default());
         Command::Payment(if is_plain {
@@ -185,9 +185,9 @@ async fn read(call: Call) -> ApiResult<Json<AttemptView>> {
     Ok(reply.read_at(index, staleness.filter(|_| wait.is_zero())))
 }
 
-async fn query(call: Call, body: ApiResult<NoBody>) -> ApiResult<Json<AttemptView>> {
+async fn query(mut call: Call, body: Later<NoBody>) -> ApiResult<Json<AttemptView>> {
     let (payment, wait) = (pay_no(&call)?, call.query()?.wait()?.unwrap_or(PROVIDER_WAIT));
-    body?;
+    body.receive(&mut call).await?;
     if call.caller.account.is_some() {
         let view = call.view(Reading::One).await?;
         let stored = own_payment(&call, &view)?;
@@ -214,9 +214,9 @@ fn buyer_may_query(StoredPayment { document, payment }: &StoredPayment, now_ms: 
         && now_ms - document.updated_ms >= BUYER_QUERY_PAUSE_MS
 }
 
-async fn close(call: Call, body: ApiResult<NoBody>) -> ApiResult<Json<AttemptView>> {
+async fn close(mut call: Call, body: Later<NoBody>) -> ApiResult<Json<AttemptView>> {
     let payment = pay_no(&call)?;
-    body?;
+    body.receive(&mut call).await?;
     let written = call.write(Command::Payment(PaymentCommand::Close { payment })).await?;
     Ok(show(&call, written_payment(&written)?).written(&written))
 }

@@ -11,7 +11,7 @@ use agora_actors::{Consistency, Written};
 use agora_api_base::{
     access::{auth::Access, identity, permissions::OpenTo},
     documents::location,
-    endpoint::{Call, Endpoint, NoBody, OptionalValid, Valid, written_document},
+    endpoint::{Call, Endpoint, Later, NoBody, OptionalValid, Valid, written_document},
     request::parameters,
     response::{
         problem::{ApiResult, Problem},
@@ -90,9 +90,10 @@ fn parameter(name: &str) -> Option<Value> {
     })
 }
 
-async fn create(call: Call, given: ApiResult<Valid<RefundBody>>) -> ApiResult<Created<RefundOrPreview<'static>>> {
+async fn create(mut call: Call, given: Later<Valid<RefundBody>>) -> ApiResult<Created<RefundOrPreview<'static>>> {
     let is_dry_run = call.query()?.read("dry_run", "true or false", |text| text.parse().ok())? == Some(true);
-    let request = NewRefund { by: call.principal().public_name(), ..given?.0 };
+    let Valid(given) = given.receive(&mut call).await?;
+    let request = NewRefund { by: call.principal().public_name(), ..given };
     if is_dry_run {
         return preview::respond(&call, &request).await;
     }

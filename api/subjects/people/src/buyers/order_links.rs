@@ -8,7 +8,7 @@ use agora_api_base::{
         mail_links::{ALL_ORDERS, LinkPurpose, holder_of},
         order_tokens::order_token,
     },
-    endpoint::{Call, Endpoint, NoBody, SentBody},
+    endpoint::{Call, Endpoint, Later, NoBody, SentBody},
     kinds::{Notification, Scene},
     request::{
         body::Nothing,
@@ -121,9 +121,9 @@ pub fn link_to_orders(
     Ok(Some(Notification { order_id: Some(*order), detail, ..mails.to_customer(Scene::OrderLink, customer) }))
 }
 
-async fn send_link(call: Call, sent: ApiResult<SentBody<OrderLinkRequest>>) -> ApiResult<Accepted<Nothing>> {
+async fn send_link(mut call: Call, sent: Later<SentBody<OrderLinkRequest>>) -> ApiResult<Accepted<Nothing>> {
     call.count_write()?;
-    let given = sent?.valid()?;
+    let given = sent.receive(&mut call).await?.valid()?;
     let number = bare_number(&given.order_no);
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     let mails = Mails::new(&call.api, &view)?;
@@ -156,9 +156,9 @@ async fn send_to_pay(call: Call, id: OrderId, _: NoBody) -> ApiResult<Accepted<N
     Ok(accepted_mail().written(&written))
 }
 
-async fn list(call: Call, sent: ApiResult<SentBody<MailLink>>) -> ApiResult<Json<GuestOrders>> {
+async fn list(mut call: Call, sent: Later<SentBody<MailLink>>) -> ApiResult<Json<GuestOrders>> {
     call.count_write()?;
-    let MailLink { token } = sent?.parse()?;
+    let MailLink { token } = sent.receive(&mut call).await?.parse()?;
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     let (_, guest) = holder_of::<Customer>(&call.api, &view, LinkPurpose::GuestOrders, &token)?;
     let show = |order: &Order| {

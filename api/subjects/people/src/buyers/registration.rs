@@ -7,7 +7,7 @@ use agora_api_base::{
         identity::{read, read_session},
         person::session_ended,
     },
-    endpoint::{Call, Endpoint, SentBody, Valid, written_document},
+    endpoint::{Call, Endpoint, Later, SentBody, Valid, written_document},
     kinds::Scene,
     request::{
         check::Check,
@@ -128,10 +128,10 @@ impl DescribedPerson for Customer {
     }
 }
 
-async fn register(mut call: Call, sent: ApiResult<SentBody<NewCustomer>>) -> ApiResult<Created<SignedInCustomerView>> {
+async fn register(mut call: Call, sent: Later<SentBody<NewCustomer>>) -> ApiResult<Created<SignedInCustomerView>> {
     call.check_public()?;
     call.count_write()?;
-    let given = sent?.parse()?;
+    let given = sent.receive(&mut call).await?.parse()?;
     let mut check = Check::default();
     let email = check.read("/email", BuyerEmail(given.email));
     let password = check.read("/password", given.password);
@@ -179,9 +179,9 @@ async fn register(mut call: Call, sent: ApiResult<SentBody<NewCustomer>>) -> Api
     begin_with(&mut call, document.id, customer, None).await
 }
 
-async fn sign_in(mut call: Call, sent: ApiResult<SentBody<Credentials>>) -> ApiResult<Json<SignedInCustomerView>> {
+async fn sign_in(mut call: Call, sent: Later<SentBody<Credentials>>) -> ApiResult<Json<SignedInCustomerView>> {
     call.count_write()?;
-    let given = sent?.parse()?.checked()?;
+    let given = sent.receive(&mut call).await?.parse()?.checked()?;
     let code = Registration::Registered.code(&with_ascii_domain(&given.email));
     let (_, customer) = given.verify::<Customer>(&call, &code, |_| Ok(None)).await?;
     begin(&mut call, customer.account_id.0, customer).await

@@ -6,7 +6,7 @@
 use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
     access::{auth::Access, identity::read, person::session_ended},
-    endpoint::{Call, Endpoint, JsonBody, SentBody},
+    endpoint::{Call, Endpoint, JsonBody, Later, SentBody},
     request::{check::Check, inputs::BuyerEmail},
     response::{
         problem::{ApiResult, Code, FieldError, Problem},
@@ -104,16 +104,16 @@ fn link_purpose(call: &Call) -> ApiResult<String> {
     Ok(format!("{SIGN_IN_PURPOSE}, linked in {session}"))
 }
 
-async fn start_sign_in(call: Call, sent: ApiResult<SentBody<NewProviderVisit>>) -> ApiResult<Json<ProviderVisit>> {
+async fn start_sign_in(mut call: Call, sent: Later<SentBody<NewProviderVisit>>) -> ApiResult<Json<ProviderVisit>> {
     call.count_write()?;
-    let given = sent?.parse()?;
+    let given = sent.receive(&mut call).await?.parse()?;
     lead_to(&call, given, SIGN_IN_PURPOSE).await
 }
 
 /// The password comes first, because a provider's code could expire while it is typed.
-async fn start_link(call: Call, sent: ApiResult<SentBody<NewProviderVisit>>) -> ApiResult<Json<ProviderVisit>> {
+async fn start_link(mut call: Call, sent: Later<SentBody<NewProviderVisit>>) -> ApiResult<Json<ProviderVisit>> {
     call.count_write()?;
-    let mut given = sent?.parse()?;
+    let mut given = sent.receive(&mut call).await?.parse()?;
     confirm_customer(&call, given.current_password.take()).await?;
     lead_to(&call, given, &link_purpose(&call)?).await
 }
@@ -143,9 +143,9 @@ fn redirect_uri(call: &Call, view: &ReadView, given: Option<String>) -> ApiResul
     Ok(Some(given))
 }
 
-async fn sign_in(mut call: Call, sent: ApiResult<SentBody<ProviderReturn>>) -> ApiResult<Json<SignedInCustomerView>> {
+async fn sign_in(mut call: Call, sent: Later<SentBody<ProviderReturn>>) -> ApiResult<Json<SignedInCustomerView>> {
     call.count_write()?;
-    let mut given = sent?.parse()?;
+    let mut given = sent.receive(&mut call).await?.parse()?;
     let invite_code = given.invite_code.take();
 
     let user = prove(&mut call, given, SIGN_IN_PURPOSE).await?;

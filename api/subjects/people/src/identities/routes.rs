@@ -3,7 +3,7 @@
 use agora_actors::Consistency;
 use agora_api_base::{
     access::{auth::Access, identity::read},
-    endpoint::{Call, Endpoint, SentBody, ValidBody},
+    endpoint::{Call, Endpoint, Later, SentBody, ValidBody},
     kinds::SmsChallenge,
     request::{
         checked_body::{Checked, ValidFields, apply},
@@ -194,9 +194,9 @@ struct SentSmsCode {
     resend_in: i64,
 }
 
-async fn request_code(call: Call, sent: ApiResult<SentBody<SmsCodeRequest>>) -> ApiResult<Accepted<SentSmsCode>> {
+async fn request_code(mut call: Call, sent: Later<SentBody<SmsCodeRequest>>) -> ApiResult<Accepted<SentSmsCode>> {
     call.count_write()?;
-    let SmsCodeRequest { phone } = sent?.parse()?;
+    let SmsCodeRequest { phone } = sent.receive(&mut call).await?.parse()?;
     let challenge = send_code(&call, &phone).await?;
     let body = SentSmsCode {
         challenge,
@@ -207,15 +207,15 @@ async fn request_code(call: Call, sent: ApiResult<SentBody<SmsCodeRequest>>) -> 
 }
 
 /// A code works once, so all that can reject a request comes before its use.
-fn checked_sign_in<B: ValidBody>(call: &Call, sent: ApiResult<SentBody<B>>) -> ApiResult<Checked<B>> {
+async fn checked_sign_in<B: ValidBody>(call: &mut Call, sent: Later<SentBody<B>>) -> ApiResult<Checked<B>> {
     call.count_write()?;
-    let given = sent?.valid()?;
+    let given = sent.receive(call).await?.valid()?;
     call.require_level(AUDIT_LEVEL)?;
     Ok(given)
 }
 
-async fn sign_in_by_sms(mut call: Call, sent: ApiResult<SentBody<SmsSignIn>>) -> ApiResult<Json<SignedInCustomerView>> {
-    let given = checked_sign_in(&call, sent)?;
+async fn sign_in_by_sms(mut call: Call, sent: Later<SentBody<SmsSignIn>>) -> ApiResult<Json<SignedInCustomerView>> {
+    let given = checked_sign_in(&mut call, sent).await?;
     let proven = prove_phone(&call, &given.phone, &given.code, given.challenge.as_deref()).await?;
     let cookie = known_browser_cookie(&call, &proven.subject);
     let user = ProvenUser { identities: vec![proven], name: given.name, verified_email: None };
@@ -224,9 +224,9 @@ async fn sign_in_by_sms(mut call: Call, sent: ApiResult<SentBody<SmsSignIn>>) ->
 
 async fn sign_in_by_wechat(
     mut call: Call,
-    sent: ApiResult<SentBody<WechatSignIn>>,
+    sent: Later<SentBody<WechatSignIn>>,
 ) -> ApiResult<Json<SignedInCustomerView>> {
-    let given = checked_sign_in(&call, sent)?;
+    let given = checked_sign_in(&mut call, sent).await?;
     let code = WechatCode { code: given.code, app_id: given.app_id, state: given.state };
     let (openid, unionid) = prove_user(&call, &code).await?;
     let identities = [openid].into_iter().chain(unionid).collect();
@@ -235,9 +235,9 @@ async fn sign_in_by_wechat(
 
 async fn sign_in_by_alipay(
     mut call: Call,
-    sent: ApiResult<SentBody<AlipaySignIn>>,
+    sent: Later<SentBody<AlipaySignIn>>,
 ) -> ApiResult<Json<SignedInCustomerView>> {
-    let given = checked_sign_in(&call, sent)?;
+    let given = checked_sign_in(&mut call, sent).await?;
     let name = given.name.or_else(|| Some(ALIPAY_NAME.to_owned()));
 
     let identities = prove_alipay_user(&mut call, &given.code).await?;
@@ -260,9 +260,9 @@ struct WechatPage {
     url: String,
 }
 
-async fn begin_visit(call: Call, sent: ApiResult<SentBody<WechatVisit>>) -> ApiResult<Json<WechatPage>> {
+async fn begin_visit(mut call: Call, sent: Later<SentBody<WechatVisit>>) -> ApiResult<Json<WechatPage>> {
     call.count_write()?;
-    let WechatVisit { return_to, app_id, silent } = sent?.parse()?;
+    let WechatVisit { return_to, app_id, silent } = sent.receive(&mut call).await?.parse()?;
     let view = read(&call.api, Consistency::Local, None).await?;
     let (url, cookie) = authorize(&call, &view, app_id.as_deref(), &return_to, silent)?;
     Ok(Json::new(&WechatPage { url }).cookie(cookie))
@@ -278,16 +278,16 @@ struct OpenidProof {
     expires_in: i64,
 }
 
-async fn prove_openid(call: Call, sent: ApiResult<SentBody<WechatCode>>) -> ApiResult<Json<OpenidProof>> {
+async fn prove_openid(mut call: Call, sent: Later<SentBody<WechatCode>>) -> ApiResult<Json<OpenidProof>> {
     call.count_write()?;
-    let given = sent?.parse()?;
+    let given = sent.receive(&mut call).await?.parse()?;
     let (ProvenIdentity { app_id, subject, .. }, _) = prove_user(&call, &given).await?;
     Ok(proof_reply(&call, app_id.unwrap_or_default(), &subject))
 }
 
-async fn prove_alipay_openid(call: Call, sent: ApiResult<SentBody<AlipayCode>>) -> ApiResult<Json<OpenidProof>> {
+async fn prove_alipay_openid(mut call: Call, sent: Later<SentBody<AlipayCode>>) -> ApiResult<Json<OpenidProof>> {
     call.count_write()?;
-    let AlipayCode { code } = sent?.parse()?;
+    let AlipayCode { code } = sent.receive(&mut call).await?.parse()?;
     let (app, identities) = exchange_code(&call, &code).await?;
     Ok(proof_reply(&call, app.app_id().to_owned(), &identities[0].subject))
 }
@@ -306,9 +306,9 @@ struct WechatPageToSign {
     app_id: Option<String>,
 }
 
-async fn js_config(call: Call, sent: ApiResult<SentBody<WechatPageToSign>>) -> ApiResult<Json<WechatJsConfig>> {
+async fn js_config(mut call: Call, sent: Later<SentBody<WechatPageToSign>>) -> ApiResult<Json<WechatJsConfig>> {
     call.count_write()?;
-    let WechatPageToSign { path, app_id } = sent?.parse()?;
+    let WechatPageToSign { path, app_id } = sent.receive(&mut call).await?.parse()?;
     let config = sign_page(&call, app_id.as_deref(), &path).await?;
     Ok(Json::new(&config))
 }

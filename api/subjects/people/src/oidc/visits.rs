@@ -11,7 +11,7 @@ use agora_api_base::{
         person::Person,
     },
     documents::find,
-    endpoint::{Call, Endpoint, JsonBody, SentBody},
+    endpoint::{Call, Endpoint, JsonBody, Later, SentBody},
     hosts::console_url,
     response::{
         problem::{ApiResult, Code, Details, FieldError, Problem},
@@ -160,9 +160,9 @@ async fn lead_to(
     Ok(Json::new(&OidcPage { url }).cookie(cookie(call, &sealed, STEP_S)))
 }
 
-async fn callback(mut call: Call, sent: ApiResult<SentBody<OidcCallback>>) -> ApiResult<Json<SignedInStaffView>> {
+async fn callback(mut call: Call, sent: Later<SentBody<OidcCallback>>) -> ApiResult<Json<SignedInStaffView>> {
     call.count_write()?;
-    let given = sent?.parse()?;
+    let given = sent.receive(&mut call).await?.parse()?;
     let state: VisitCookie = open_step(&call.api, PURPOSE, cookie_value(&call, COOKIE.0).unwrap_or_default())?;
     let (provider, user) = identify(&mut call, state.provider_id, &state.visit, given).await?;
     let identity = StaffIdentity { issuer: provider.issuer, subject: user.subject };

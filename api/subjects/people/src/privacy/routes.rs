@@ -4,7 +4,7 @@ use agora_actors::{Consistency, OrderFilter, ReadView};
 use agora_api_base::{
     access::{auth::Access, identity::read},
     documents::{self, DocumentView, sorted_page_of},
-    endpoint::{Call, Endpoint, NoBody, OptionalBody, SentBody},
+    endpoint::{Call, Endpoint, Later, NoBody, OptionalBody, SentBody},
     forms::{
         Form, NewBody,
         replace::{self, ReplacedView},
@@ -133,9 +133,9 @@ async fn erase_own(
     erase(&call, AccountId(call.caller.person()?)).await
 }
 
-async fn erase_customer(call: Call, body: ApiResult<NoBody>) -> ApiResult<Accepted<DocumentView<Erasure>>> {
+async fn erase_customer(mut call: Call, body: Later<NoBody>) -> ApiResult<Accepted<DocumentView<Erasure>>> {
     let id = call.account_id()?;
-    body?;
+    body.receive(&mut call).await?;
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     // An erasure also removes the address to which goods were sent.
     if approval_rules(&call, &view)?.needs_second_person() {
@@ -181,9 +181,9 @@ async fn list(call: Call) -> ApiResult<Json<PageView<DocumentView<Erasure>>>> {
 }
 
 async fn put_settings(
-    call: Call,
+    mut call: Call,
     expected: ApiResult<Expected>,
-    sent: ApiResult<SentBody<NewBody<PrivacySettings>>>,
+    sent: Later<SentBody<NewBody<PrivacySettings>>>,
 ) -> ApiResult<Json<ReplacedView<PrivacySettings>>> {
     let id = PrivacySettings::KIND.only_id();
     let view = read(&call.api, Consistency::Linearizable, None).await?;
@@ -201,6 +201,8 @@ async fn put_settings(
         }
         Ok(())
     };
-    let write = replace::begin(&call, id, expected?, &sent?).await?;
+    let expected = expected?;
+    let sent = sent.receive(&mut call).await?;
+    let write = replace::begin(&call, id, expected, &sent).await?;
     replace::finish(&FORM, &call, write, accept).await
 }

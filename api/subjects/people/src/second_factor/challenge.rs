@@ -7,7 +7,7 @@
 use agora_actors::Consistency;
 use agora_api_base::{
     access::{identity::read, person::Person},
-    endpoint::{Call, SentBody},
+    endpoint::{Call, Later, SentBody},
     response::{
         problem::{ApiResult, Code, Details, Problem},
         typed::Json,
@@ -99,10 +99,10 @@ pub fn demand_code(call: &Call, id: Uid, staff: &Staff, pending: Option<StaffAct
 
 pub async fn verify(
     mut call: Call,
-    sent: ApiResult<SentBody<SecondStep>>,
+    sent: Later<SentBody<SecondStep>>,
 ) -> ApiResult<Json<<Staff as DescribedPerson>::View>> {
     call.count_write()?;
-    let given = sent?.parse()?;
+    let given = sent.receive(&mut call).await?.parse()?;
     let state: FactorChallenge = open_step(&call.api, PURPOSE, &given.challenge)?;
     let id = state.staff_id.uid();
     let member = read(&call.api, Consistency::Linearizable, None).await?.stored::<Staff>(id)?;

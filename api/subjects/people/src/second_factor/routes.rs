@@ -8,7 +8,7 @@ use agora_api_base::{
         person::staff_settings,
     },
     documents::{DocumentView, find, shown},
-    endpoint::{Call, Endpoint, JsonBody, NoBody, SentBody},
+    endpoint::{Call, Endpoint, JsonBody, Later, NoBody, SentBody},
     forms::{
         Form, NewBody,
         replace::{self, ReplacedView},
@@ -121,11 +121,12 @@ async fn replace_codes(call: Call, JsonBody(given): JsonBody<StaffConfirmation>)
     Ok(Json::new(&RecoveryCodes { recovery_codes: codes }).written_at(written.index, false))
 }
 
-async fn remove(mut call: Call, sent: ApiResult<SentBody<StaffConfirmation>>) -> ApiResult<Json<SignedInStaffView>> {
+async fn remove(mut call: Call, sent: Later<SentBody<StaffConfirmation>>) -> ApiResult<Json<SignedInStaffView>> {
     if staff_settings(&read(&call.api, Consistency::Linearizable, None).await?)?.require_second_factor {
         return Err(Problem::new(Code::InvalidTransition, "the shop requires a second factor: replace it instead"));
     }
-    let member = confirm_member(&call, sent?.parse()?).await?;
+    let sent = sent.receive(&mut call).await?;
+    let member = confirm_member(&call, sent.parse()?).await?;
     own_factor(&call)?;
     let member = write_member(&call, set_factor(&call, &member, None)?).await?;
     begin::<Staff>(&mut call, member.id.uid(), member.content).await
