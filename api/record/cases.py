@@ -8,7 +8,7 @@ from typing import Any
 from shops import PASSWORD, SERVICE, SERVICE_PORT
 
 # Operations that prepare the shop. The result becomes the resource of its kind. After a colon, `name=field` keeps a
-# field of the response instead.
+# field of the response instead. `#1` sends the second of its `BODIES`.
 SETUP = """
     changeSignInSettings createCustomer createAgent:invite_code=invite_code,parent=id
     createCustomer createAgent adjustWallet adjustAgentBalance
@@ -16,10 +16,13 @@ SETUP = """
     countAgentStock createAgentDelivery createCustomer adjustWallet addCustomerAddress:address_id=id
     placeOrder payOrder shipOrder:shipped=order_no createAftersale
     placeOrder payOrder:paid=order_no placeOrder:spare=order_no placeOrder
+    openCart setCartLine checkOutCart:order_token=order_token,guest_order=order_no
     openCart:cart_token=token openCart setCartLine createReservation createStaff
     createCarrierAccount createProviderAccount createIdentityProvider createNotificationChannel
     createNotificationTemplate createSink createWebhook createPage createRedirect createPriceList
     createPromotion createCouponBatch createFlashSale startStockCheck startReconciliation startBulkChange
+    createIdentityProvider#1:customer_provider=id createField#1 createField createCheckoutRule
+    createShippingTemplate issueGiftCard:card_code=code
 """
 
 # A path takes the place of the last pattern that it matches. Backups come first, while the shop is small. Late ones
@@ -34,6 +37,7 @@ ORDER = [
     r"/config/|/settings|v2/setup",
     r"/sinks|/webhooks",
     r"/cluster/(?!backups|backup-drills|snapshots|smoke|audit-chain)",
+    r"/config/console",
     r"/maintenance/|/members",
 ]
 
@@ -43,10 +47,14 @@ USE_UP_PERSON = {"changePassword", "changeCustomerPassword", "eraseOwnAccount"}
 # Work in the background decides between success and conflict, so these two count as equal.
 JOBS = {"startBulkChange", "startBooksCheck", "startStockCheck", "startReconciliation", "inviteCustomers"}
 
+# Callers for operations that refuse the first one of their `security`.
+KEYS = {"saveRecoveryFile": "ownerToken", "setBackupBucket": "ownerToken", "writeReview": "orderToken"}
+
 PARAMETERS = {"id": "1", "name": "compare", "language": "de", "rule": "NodeLost", "code": "NONE"}
 
 PATHS = {
     "replaceTranslation": {"object_id": "<prd_>"},
+    "setCartLine": {"sku_id": "<sku_>"},
     "rehearseFlashSale": {"flash_sale_id": f"fls_1{0:025}"},
     "holdOrder": {"order_no": "<paid>"},
     "releaseOrder": {"order_no": "<paid>"},
@@ -103,13 +111,18 @@ VALUES: dict[str, list[Any]] = {
 # Changes of an operation's example, one for each valid body. `None` removes a field.
 BODIES: dict[str, list[dict[str, Any]]] = {
     "addMember": [{"id": 1}],
+    "changeCheckoutRule": [{"status": "PAUSED"}],
     "changeRedirect": [{"to": "/cart"}],
+    "checkGiftCard": [{"code": "<card_code>"}],
+    "checkOutCart": [{"expected_total": None}],
     "countAgentStock": [{"expected_quantity": None, "quantity": 1000}],
     "countStock": [{"sku_id": "<uncounted>", "quantity": 0, "expected_quantity": 0}],
     "createAftersale": [
         {"order_no": "<shipped>", "evidence": None, "type": kind} for kind in ("RETURN_REFUND", "REFUND_ONLY")
     ],
     "createApiKey": [{"permissions": ["reports:read"]}],
+    "createField": [{}, {"on": "order", "key": "packed_by", "type": "text", "access": None}],
+    "createIdentityProvider": [{}, {"for_customers": True}],
     "createStaff": [{"role": "ANALYST"}],
     "changeStaff": [{"role": "ANALYST"}],
     "replaceSafetyPolicy": [{}, {"mode": "DYNAMIC", "quantity": None, "lead_time_days": 7, "service_level": 0.9}],
@@ -144,14 +157,19 @@ BODIES: dict[str, list[dict[str, Any]]] = {
             ]
         )
     ],
+    "inviteNode": [{"hash": "a" * 26 + "<n>"}],
     "mergeCarts": [{"cart_token": "<cart_token>"}],
     "moveAgent": [{"parent_id": "<parent>"}],
     "moveCategory": [{"parent_id": "<other_category>"}],
     "payOrder": [{"expected_total": None}],
+    "payOrderWithGiftCard": [{"code": "<card_code>"}],
     "placeOrder": [{"expected_total": None}],
     "receiveStock": [{"quantity": 100_000}],
+    "replaceConsoleSettings": [{"console_url": f"https://[::1]:{SERVICE_PORT}"}],
     "replayWebhook": [{"from_index": 1}],
     "requestRestockMail": [{"sku_id": "<offered>"}],
+    "startCustomerSignInAtProvider": [{"provider_id": "<customer_provider>"}],
+    "startMyProviderLink": [{"provider_id": "<customer_provider>"}],
     "testNotificationTemplate": [
         {
             "recipient": "owner@example.com",
@@ -165,6 +183,8 @@ BODIES: dict[str, list[dict[str, Any]]] = {
         }
     ],
     "transferLeader": [{"to": 1}],
+    "tryCondition": [{"condition": "address.country == 'GB'"}],
+    "writeReview": [{"order_no": "<guest_order>", "pictures": None}],
 }
 
 # The response, the reason, and the operations whose valid body is read and then refused.
@@ -173,8 +193,8 @@ REFUSALS = [
         "410 LINK_EXPIRED",
         "a real token comes by mail or from another service, and is valid once",
         """checkCustomerPasswordLink checkPasswordLink confirmCustomerPasswordReset confirmEmailChange
-        confirmEmailVerification confirmPasswordReset confirmRestockRequests createFirstOwner openOrderLink
-        signInByProvider verifySecondFactor""",
+        confirmEmailVerification confirmPasswordReset confirmRestockRequests confirmSubscription createFirstOwner
+        linkMyProvider openOrderLink restoreCart signInByProvider signInCustomerByProvider verifySecondFactor""",
     ),
     (
         "401 UNAUTHENTICATED",
@@ -182,22 +202,24 @@ REFUSALS = [
         "refreshCustomerSession refreshSession signOut signOutCustomer signOutCustomerEverywhere signOutEverywhere",
     ),
     ("401 UNAUTHENTICATED", "wrong passwords would lock a real account", "signIn signInCustomer"),
+    ("401 UNAUTHENTICATED", "a real token only works at a node's inner port, with TLS", "joinCluster"),
     ("403 FOUR_EYES_REQUIRED", "the body has no fields, and a second person must send it", "approveWalletCredit"),
     (
         "404 NOT_FOUND",
         "the body has no fields, and is read before the resource",
-        "acknowledgeAlert cancelImport redeliverParkedDelivery verifyBackup",
+        "acknowledgeAlert cancelImport dismissVatCheck redeliverParkedDelivery verifyBackup",
     ),
     (
         "404 NOT_FOUND",
         "the body is checked before the resource is read",
-        "resolveDifference revokeCoupon unlinkMyIdentity",
+        "dismissPriorPrice resolveDifference revokeCoupon unlinkMyIdentity",
     ),
     ("404 NOT_FOUND", "each accepted body would start a load test", "rehearseFlashSale"),
     (
         "502 PROVIDER_ERROR",
         "the other service refuses connections",
-        "checkIdentityProvider checkNotificationChannel linkProviderAccount",
+        """checkIdentityProvider checkNotificationChannel linkProviderAccount startCustomerSignInAtProvider
+        startMyProviderLink""",
     ),
     (
         "502 PROVIDER_UNAVAILABLE",
@@ -209,6 +231,7 @@ REFUSALS = [
         "a fixed limit counts only valid requests",
         "requestEmailVerification testNotificationTemplate",
     ),
+    ("400 VALIDATION_FAILED [/endpoint INVALID]", "the bucket refuses connections", "setBackupBucket"),
     ("400 VALIDATION_FAILED [/url NOT_DOWNLOADED]", "no server has the picture", "uploadFile"),
 ]
 

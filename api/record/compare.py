@@ -55,6 +55,7 @@ def trials(options: argparse.Namespace, work: Path) -> Iterator[Trial]:
     ):
         for shop in (old, new):
             shop.call("POST", "/cluster/upgrade/finish", {}, "adminKey")
+            shop.tokens["orderToken"] = samples.ids["order_token"]
         for operation in sorted(operations, key=position):
             trial = Trial([old, new], samples, operation, options.messages)
             trial.run()

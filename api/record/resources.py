@@ -23,16 +23,17 @@ def prepare(shop: Shop, document: Any) -> Samples:
     samples.ids["offered"] = re.findall(r"sku_\w{26}", products)[0]
 
     for serial, step in enumerate(cases.SETUP.split(), 1_000):
-        name = step.partition(":")[0]
+        action, _, aliases = step.partition(":")
+        name, _, variant = action.partition("#")
         operation = writes[name]
-        body = encode(samples.bodies(operation)[0], serial)
+        body = encode(samples.bodies(operation)[int(variant or 0)], serial)
         reply = shop.request(operation.method, samples.path(operation), body, operation.key, operation.version)
         if reply.status >= 300:
             raise RuntimeError(f"cannot prepare the shop: {name}: {reply.body}")
 
-        for alias, field in re.findall(r"(\w+)=(\w+)", step):
+        for alias, field in re.findall(r"(\w+)=(\w+)", aliases):
             samples.ids[alias] = reply.body[field]
-        if name == step:
+        if not aliases:
             remember(samples, reply.body)
     return samples
 

@@ -66,7 +66,7 @@ def writes_of(document: Any) -> dict[str, Operation]:
                 name=name,
                 method=method.upper(),
                 path=path,
-                key=keys[0] if keys else "",
+                key=cases.KEYS.get(name, keys[0] if keys else ""),
                 version="*" if any(one["name"] == "If-Match" for one in parameters) else "",
                 parameters={one["name"]: one["schema"] for one in parameters if one["in"] == "path"},
                 schema=forms_of(inlined(document, content["schema"]))[0],

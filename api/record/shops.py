@@ -23,7 +23,14 @@ NEW_PORT = 24002
 SERVICE_PORT = 24009
 SERVICE = f"127.0.0.1:{SERVICE_PORT}"
 PASSWORD = "a long first passphrase"
-ADDRESS = {"name": "Example", "country": "CN", "region": "CN-31", "city": "Shanghai", "line1": "1 Example Road"}
+ADDRESS = {
+    "name": "Example",
+    "country": "CN",
+    "region": "CN-31",
+    "city": "Shanghai",
+    "postal_code": "200000",
+    "line1": "1 Example Road",
+}
 WAIT_S = 300
 ENVIRONMENT = {"PATH": os.defpath}
 
@@ -145,7 +152,8 @@ class Shop:
             self.call("POST", "/me/addresses", {"address": ADDRESS}, key)
             return
 
-        first = self.call("POST", "/staff", person | {"role": "FINANCE"})["password"]
+        role = "OWNER" if key == "ownerToken" else "FINANCE"
+        first = self.call("POST", "/staff", person | {"role": role})["password"]
         self.tokens[key] = self.call("POST", "/auth/login", credentials | {"password": first}, "")["access_token"]
         self.call("POST", "/me/password", {"current_password": first, "new_password": PASSWORD}, key)
         self.tokens[key] = self.call("POST", "/auth/login", credentials, "")["access_token"]
@@ -171,6 +179,10 @@ def configure(text: str, port: int) -> str:
     }
     for name, value in settings.items():
         text = re.sub(rf"(?m)^({name}) = .*", rf"\1 = {value}", text)
+
+    # The API cannot change a setting that the file has.
+    bucket = r"(?m)^(store|bucket|endpoint|addressing|region|prefix|key_id|secret) = .*"
+    text = re.sub(r"(?ms)^\[backup\].*?^\[", lambda section: re.sub(bucket, "", section[0]), text)
     return text.replace(f':{OLD_PORT}"', f':{port}"').replace(f':{OLD_PORT + 1}"', f':{port + 1}"')
 
 

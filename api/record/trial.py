@@ -168,6 +168,9 @@ def name_of(place: Place) -> str:
 
 
 def children(schema: Schema, value: Any, place: Place) -> list[tuple[Any, Schema]]:
+    # A field of several types has `items` even when its value is a string or an integer.
+    if not isinstance(value, dict | list):
+        return []
     if "items" in schema:
         return [(0, schema["items"])]
 
