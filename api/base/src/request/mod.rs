@@ -6,6 +6,7 @@ pub mod body;
 pub mod check;
 pub mod checked_body;
 pub mod cursor;
+mod derives;
 pub mod fields;
 pub mod fingerprint;
 pub mod headers;
