@@ -318,7 +318,7 @@ async fn dev_continues(fixture: &Path) {
 }
 
 /// Refunds every paid order, first one unit and then the rest. Afterwards the shop has earned nothing
-/// and owes nothing but the wallets.
+/// and owes nothing but the wallets and gift cards.
 async fn refund_all_orders(client: &Client) {
     let orders = list(client, 1, "/orders", "linearizable").await;
     assert!(orders.iter().any(|order| order["payment_status"] == "PAID"), "no order is paid");
@@ -337,11 +337,14 @@ async fn refund_all_orders(client: &Client) {
             client.must(0, &Call::post("/refunds", json!({"order_no": number, "amount": money(1)})), 409).await;
         }
     }
+    let has_gift_card = !list(client, 1, "/gift-cards", "linearizable").await.is_empty();
     for node in NODES {
         let ledger = read(client, node, &Call::get("/ledger/trial-balance").consistency("linearizable")).await;
         let accounts = ledger["accounts"].as_array().expect("accounts").iter();
         let open: Vec<_> = accounts.filter(|row| row["balance"] != 0).map(|row| &row["account"]).collect();
-        assert_eq!(open, ["customer_wallets", "wallet_funding"], "{ledger}");
+        let cards = ["gift_card_funding", "gift_cards"].into_iter().filter(|_| has_gift_card);
+        let owed = Vec::from_iter(["customer_wallets"].into_iter().chain(cards).chain(["wallet_funding"]));
+        assert_eq!(open, owed, "{ledger}");
         assert_eq!(ledger["balanced"], true);
     }
 }
