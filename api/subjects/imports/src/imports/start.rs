@@ -86,7 +86,7 @@ impl FilePlan {
                 .map(|question| {
                     let name = question.id.name();
                     let message = ErrorText::new("{question} For example {name}={answer}")
-                        .with("question", &question.text)
+                        .with("question", question.text)
                         .with("name", name)
                         .with("answer", &question.answer);
                     FieldError::parameter(name, "REQUIRED", message)
