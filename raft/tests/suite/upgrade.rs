@@ -5,7 +5,7 @@ use crate::common;
 use agora_raft::{Boot, Member, MembershipError, RaftConfig, StartError};
 use agora_storage::Error;
 use agora_storage::disk::Disk;
-use common::{Cluster, LINEAGE, eventually, member};
+use common::{Cluster, LINEAGE, Node, eventually, eventually_ok, member};
 
 /// Returns the feature level on each node.
 fn levels(cluster: &Cluster) -> Vec<u32> {
@@ -29,6 +29,18 @@ async fn created_at(level: u32, tune: fn(&mut RaftConfig)) -> Cluster {
     cluster
 }
 
+/// Asks until this is the only obstacle, because a restarted node is one too until the others have connected to it again.
+async fn expect_obstacle(node: &Node, obstacle: &str) {
+    eventually_ok(obstacle, || async {
+        match node.finish_upgrade().await {
+            Err(MembershipError::UpgradeBlocked(reasons)) if reasons.len() > 1 => Err(reasons),
+            Err(MembershipError::UpgradeBlocked(reasons)) if reasons[0].starts_with(obstacle) => Ok(()),
+            other => panic!("{other:?}"),
+        }
+    })
+    .await;
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn only_an_operator_raises_the_feature_level() {
     let mut cluster = Cluster::new(3).await;
@@ -37,14 +49,10 @@ async fn only_an_operator_raises_the_feature_level() {
         restart_with(&mut cluster, id, 2).await;
         cluster.write("by both").await;
     }
-    let refused = cluster.node(1).finish_upgrade().await;
-    let Err(MembershipError::UpgradeBlocked(reasons)) = refused else { panic!("{refused:?}") };
-    assert!(reasons.len() == 1 && reasons[0].starts_with("node 3 runs release"), "{reasons:?}");
+    expect_obstacle(cluster.node(1), "node 3 runs release").await;
 
     cluster.kill(3).await;
-    let refused = cluster.node(2).finish_upgrade().await;
-    let Err(MembershipError::UpgradeBlocked(reasons)) = refused else { panic!("{refused:?}") };
-    assert!(reasons.len() == 1 && reasons[0].starts_with("node 3 does not answer"), "{reasons:?}");
+    expect_obstacle(cluster.node(2), "node 3 does not answer").await;
 
     cluster.levels.insert(3, 2);
     cluster.restart(3).await;
