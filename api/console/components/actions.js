@@ -7,7 +7,7 @@ import { html, useState } from '../../browser/lib/ui.js';
 import { Icon } from '../../browser/components/basic.js';
 import { FormDialog } from './dialog-form.js';
 import { useWrite } from './edit.js';
-import { Item, Menu } from './overlay.js';
+import { Item, Menu } from './menu.js';
 import { Reason } from './state.js';
 
 /**

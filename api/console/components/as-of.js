@@ -6,7 +6,7 @@ import { route, setQuery } from '../../browser/lib/router.js';
 import { html, useState } from '../../browser/lib/ui.js';
 import { Icon } from '../../browser/components/basic.js';
 import { Text } from '../../browser/components/fields.js';
-import { Item, Menu } from './overlay.js';
+import { Item, Menu } from './menu.js';
 import { Card, UnloadedCard } from './page.js';
 import { Banner, Empty } from './state.js';
 

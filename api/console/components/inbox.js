@@ -7,7 +7,7 @@ import { href } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
 import { useStuckMessages } from '../lib/stuck-messages.js';
 import { html, useEffect, useState } from '../../browser/lib/ui.js';
-import { Item } from './overlay.js';
+import { Item } from './menu.js';
 import { Empty, Fault, Loading } from './state.js';
 import { useSteadyRows } from './steady.js';
 

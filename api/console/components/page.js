@@ -9,7 +9,7 @@ import { isTechnical } from '../lib/technical.js';
 import { html, useEffect, useRef } from '../../browser/lib/ui.js';
 import { Copy, Icon } from '../../browser/components/basic.js';
 import { Index } from './log-entry.js';
-import { Menu } from './overlay.js';
+import { Menu } from './menu.js';
 import { Banner, Fault, Loading, Notices } from './state.js';
 
 /**

@@ -5,7 +5,7 @@ import { t } from '../../browser/lib/i18n.js';
 import { productPicture } from '../../browser/lib/photos.js';
 import { html, useRef, useState } from '../../browser/lib/ui.js';
 import { Icon, Thumb, Tool } from '../../browser/components/basic.js';
-import { Item, Menu } from './overlay.js';
+import { Item, Menu } from './menu.js';
 import { Card } from './page.js';
 import { Reason } from './state.js';
 

@@ -13,7 +13,8 @@ import { useLevels } from './choices.js';
 import { tidy, useEditor, useWrite } from './edit.js';
 import { Text } from '../../browser/components/fields.js';
 import { Choices, Code, Moment } from './inputs.js';
-import { Confirm, Item, Menu } from './overlay.js';
+import { Item, Menu } from './menu.js';
+import { Confirm } from './overlay.js';
 import { Meter, Page, UnloadedCard } from './page.js';
 import { Reason } from './state.js';
 

@@ -11,7 +11,7 @@ import { isTechnical, toggleTechnical, wantsTechnical } from '../lib/technical.j
 import { html, signal, useEffect, useLayoutEffect, useRef, useState } from '../../browser/lib/ui.js';
 import { Icon } from '../../browser/components/basic.js';
 import { Index } from './log-entry.js';
-import { Item, Menu } from './overlay.js';
+import { Item, Menu } from './menu.js';
 import { Loading } from './state.js';
 import { Toasts, undoLatest } from '../../browser/components/toast.js';
 

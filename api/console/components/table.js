@@ -10,7 +10,7 @@ import { href, restoredScroll, route, setQuery } from '../../browser/lib/router.
 import { html, useEffect, useLayoutEffect, useRef, useState } from '../../browser/lib/ui.js';
 import { Icon } from '../../browser/components/basic.js';
 import { Check } from '../../browser/components/fields.js';
-import { Item, Menu } from './overlay.js';
+import { Item, Menu } from './menu.js';
 import { AsOfNote, TabRow } from './page.js';
 import { Empty, Fault, Ghost } from './state.js';
 import { useSteadyRows } from './steady.js';

@@ -11,7 +11,8 @@ import { Index } from '../components/log-entry.js';
 import { Chart } from '../components/chart.js';
 import { useWrite } from '../components/edit.js';
 import { Text } from '../../browser/components/fields.js';
-import { ActionDialog, Confirm, Item, Menu } from '../components/overlay.js';
+import { Item, Menu } from '../components/menu.js';
+import { ActionDialog, Confirm } from '../components/overlay.js';
 import { Card, Page, Pairs, UnloadedCard } from '../components/page.js';
 import { Banner, Loading, Reason } from '../components/state.js';
 

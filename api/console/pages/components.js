@@ -7,7 +7,8 @@ import { Badge, Copy, Icon, Money, OrderNo, Thumb, Time } from '../../browser/co
 import { Index } from '../components/log-entry.js';
 import { Bars, Chart, Spark } from '../components/chart.js';
 import { Amount, Check, Segments, Select, Stepper, Text } from '../../browser/components/fields.js';
-import { ActionDialog, Confirm, Item, Menu } from '../components/overlay.js';
+import { Item, Menu } from '../components/menu.js';
+import { ActionDialog, Confirm } from '../components/overlay.js';
 import { Card, Figure, Meter, Page, Pairs, Steps } from '../components/page.js';
 import { Empty, Fault, Loading } from '../components/state.js';
 import { Timeline } from '../../browser/components/timeline.js';

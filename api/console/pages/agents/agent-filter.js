@@ -6,7 +6,7 @@ import { route, setQuery } from '../../../browser/lib/router.js';
 import { html } from '../../../browser/lib/ui.js';
 import { Icon } from '../../../browser/components/basic.js';
 import { Finder } from '../../components/finder.js';
-import { Menu } from '../../components/overlay.js';
+import { Menu } from '../../components/menu.js';
 
 /** Returns the filter of a table. */
 export function useAgentFilter() {

@@ -7,7 +7,7 @@ import { html } from '../../../browser/lib/ui.js';
 import { Icon, Tool } from '../../../browser/components/basic.js';
 import { Period, Text } from '../../../browser/components/fields.js';
 import { Optional } from '../../components/inputs.js';
-import { Item, Menu } from '../../components/overlay.js';
+import { Item, Menu } from '../../components/menu.js';
 import { Card } from '../../components/page.js';
 import { languageOptions, useShopLanguages } from '../../components/translations.js';
 import { ConditionEditor } from '../conditions/editor.js';

@@ -11,7 +11,7 @@ import { CouponBadge, Issue, Revoke } from '../../components/coupons.js';
 import { FormDialog } from '../../components/dialog-form.js';
 import { Check, Text } from '../../../browser/components/fields.js';
 import { AddButton, Optional } from '../../components/inputs.js';
-import { Item, Menu } from '../../components/overlay.js';
+import { Item, Menu } from '../../components/menu.js';
 import { Card, Pairs } from '../../components/page.js';
 import { scheduleText } from '../../components/rule.js';
 import { Secret } from '../../components/secret.js';

@@ -7,7 +7,8 @@ import { html, useState } from '../../../browser/lib/ui.js';
 import { Icon, Tool } from '../../../browser/components/basic.js';
 import { Text } from '../../../browser/components/fields.js';
 import { AddButton, Group } from '../../components/inputs.js';
-import { ActionDialog, Item, Menu } from '../../components/overlay.js';
+import { Item, Menu } from '../../components/menu.js';
+import { ActionDialog } from '../../components/overlay.js';
 import * as matrix from './matrix.js';
 
 /** @typedef {{ of: matrix.Matrix, make: matrix.Maker, onInput: (next: matrix.Matrix) => void, fault: (pointer: string) => string | undefined }} Props */

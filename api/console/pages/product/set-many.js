@@ -3,7 +3,8 @@
 import { t } from '../../../browser/lib/i18n.js';
 import { html, useState } from '../../../browser/lib/ui.js';
 import { Icon } from '../../../browser/components/basic.js';
-import { ActionDialog, Item, Menu } from '../../components/overlay.js';
+import { Item, Menu } from '../../components/menu.js';
+import { ActionDialog } from '../../components/overlay.js';
 import { PriceFields, SaleFields, StockFields, Switches, WeightFields } from './variant-fields.js';
 
 /** @typedef {{ label: string, icon: string, names: string[], Fields: any, isNeeded?: boolean, note?: string }} Part */

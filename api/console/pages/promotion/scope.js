@@ -6,7 +6,7 @@ import { html } from '../../../browser/lib/ui.js';
 import { Icon } from '../../../browser/components/basic.js';
 import { Check } from '../../../browser/components/fields.js';
 import { Chips, Group } from '../../components/inputs.js';
-import { Item, Menu } from '../../components/overlay.js';
+import { Item, Menu } from '../../components/menu.js';
 import { SkuFinder, useSkus } from '../../components/skus.js';
 
 /** @typedef {import('../../components/form.js').Bound} Bound */

@@ -11,7 +11,7 @@ import { html, useState } from '../../../browser/lib/ui.js';
 import { Icon } from '../../../browser/components/basic.js';
 import { paymentMethods } from '../../components/choices.js';
 import { Check, Text } from '../../../browser/components/fields.js';
-import { Item, Menu } from '../../components/overlay.js';
+import { Item, Menu } from '../../components/menu.js';
 import { Loading, Reason } from '../../components/state.js';
 import { useCategoryTree } from './categories.js';
 import { reportQuery } from './range.js';

@@ -4,7 +4,7 @@ import { money, number } from '../../../browser/lib/format.js';
 import { t } from '../../../browser/lib/i18n.js';
 import { href, route } from '../../../browser/lib/router.js';
 import { html } from '../../../browser/lib/ui.js';
-import { Menu } from '../../components/overlay.js';
+import { Menu } from '../../components/menu.js';
 import { changeText, valueOf } from '../today/figures.js';
 
 export { valueOf };

@@ -14,7 +14,7 @@ import { html, useState } from '../../../browser/lib/ui.js';
 import { AsOfChoice, pastText } from '../../components/as-of.js';
 import { Icon } from '../../../browser/components/basic.js';
 import { Segments, Select, Text } from '../../../browser/components/fields.js';
-import { Item, Menu } from '../../components/overlay.js';
+import { Item, Menu } from '../../components/menu.js';
 import { Page, UnloadedCard } from '../../components/page.js';
 import { Banner } from '../../components/state.js';
 import { toast } from '../../../browser/components/toast.js';

@@ -9,7 +9,7 @@ import { Icon } from '../../../browser/components/basic.js';
 import { Select } from '../../../browser/components/fields.js';
 import { Finder } from '../../components/finder.js';
 import { locationOptions, useLocations } from '../../components/locations.js';
-import { Menu } from '../../components/overlay.js';
+import { Menu } from '../../components/menu.js';
 import { useCategoryTree } from './categories.js';
 
 export function goodsQuery() {

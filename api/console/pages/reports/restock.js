@@ -10,7 +10,7 @@ import { Icon } from '../../../browser/components/basic.js';
 import { useWrite } from '../../components/edit.js';
 import { Select } from '../../../browser/components/fields.js';
 import { useLocations } from '../../components/locations.js';
-import { Menu } from '../../components/overlay.js';
+import { Menu } from '../../components/menu.js';
 import { Card, Pairs } from '../../components/page.js';
 import { Banner, Empty, Reason } from '../../components/state.js';
 import { toast } from '../../../browser/components/toast.js';

@@ -14,7 +14,7 @@ import { FormDialog } from '../../components/dialog-form.js';
 import { Check, Select, Text } from '../../../browser/components/fields.js';
 import { useDraft } from '../../components/form.js';
 import { AddButton, Chips, Count, Group, Minor, Rows } from '../../components/inputs.js';
-import { Menu } from '../../components/overlay.js';
+import { Menu } from '../../components/menu.js';
 import { Card, Pairs, UnloadedCard } from '../../components/page.js';
 import { RemoveRule, RuleBadge } from '../../components/rule.js';
 import { CarrierField } from '../../components/shipping.js';

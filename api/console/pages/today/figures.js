@@ -6,7 +6,7 @@ import { href, route, setQuery } from '../../../browser/lib/router.js';
 import { html, useEffect, useState } from '../../../browser/lib/ui.js';
 import { Chart, Legend } from '../../components/chart.js';
 import { Segments } from '../../../browser/components/fields.js';
-import { Menu } from '../../components/overlay.js';
+import { Menu } from '../../components/menu.js';
 import { Figure } from '../../components/page.js';
 import { Banner, Ghost } from '../../components/state.js';
 

@@ -8,7 +8,7 @@ import { Icon, Tool } from '../../../../browser/components/basic.js';
 import { Stepper, Text } from '../../../../browser/components/fields.js';
 import { Group, Optional } from '../../../components/inputs.js';
 import { MarkdownField } from '../../../components/markdown.js';
-import { Item, Menu } from '../../../components/overlay.js';
+import { Item, Menu } from '../../../components/menu.js';
 import { Card } from '../../../components/page.js';
 import { PictureField } from '../../../components/picture-field.js';
 import { Choice } from './brand.js';

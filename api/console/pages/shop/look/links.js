@@ -7,7 +7,7 @@ import { Badge, Icon, Tool } from '../../../../browser/components/basic.js';
 import { Dialog } from '../../../../browser/components/dialog.js';
 import { Text } from '../../../../browser/components/fields.js';
 import { AddButton, Group } from '../../../components/inputs.js';
-import { Item } from '../../../components/overlay.js';
+import { Item } from '../../../components/menu.js';
 import { previewOf } from './editor.js';
 import { firstText } from './words.js';
 
