@@ -227,6 +227,7 @@ pub fn list_as<T: DocumentBody, V: Serialize + JsonSchema + 'static>(
         let key = list(&call.query()?)?;
         page_of::<T, V>(&call, key, |view, document| show(view, document).map(Some)).await
     })
+    .reads(&["limit", "cursor"])
 }
 
 /// Responds with a page of a list, without the documents for which `show` returns `None`.

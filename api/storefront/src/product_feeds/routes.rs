@@ -32,8 +32,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Publishes the catalogue for Google or Meta, at `/product-feeds/{id}.xml` of the storefront."),
         documents::list::<ProductFeed>(ALL, "listProductFeeds", |_| Ok(ListKey::ALL))
             .needs(Permission::CatalogRead)
-            .about("Lists the product feeds, oldest first.")
-            .reads(&["limit", "cursor"]),
+            .about("Lists the product feeds, oldest first."),
         documents::read::<ProductFeed>(ONE, "getProductFeed")
             .needs(Permission::CatalogRead)
             .about("Returns the settings of a product feed."),

@@ -35,8 +35,7 @@ pub fn endpoints() -> Vec<Endpoint> {
         ),
         documents::list::<ShopScript>(PATH, "listScripts", |_| Ok(ListKey::ALL))
             .needs(Permission::SettingsRead)
-            .about("Lists the scripts of the storefront, oldest first.")
-            .reads(&["limit", "cursor"]),
+            .about("Lists the scripts of the storefront, oldest first."),
         documents::read::<ShopScript>(ONE, "getScript").needs(Permission::SettingsRead).about("Returns a script."),
         routes::patch(&FORM, ONE, "changeScript")
             .needs(Permission::ThemesWrite)

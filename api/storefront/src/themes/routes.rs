@@ -90,8 +90,7 @@ pub fn endpoints(make: MakePage) -> Vec<Endpoint> {
 
     let reads = [
         documents::list::<Theme>(ALL, "listThemes", |_| Ok(ListKey::ALL))
-            .about("Lists the shop's themes, oldest first.")
-            .reads(&["limit", "cursor"]),
+            .about("Lists the shop's themes, oldest first."),
         documents::read::<Theme>(ONE, "getTheme").about("Returns a theme with its settings."),
         Endpoint::get("/api/v2/themes/{theme_id}/files", Access::Shop, "getThemeFiles", files)
             .about("Returns the files of a theme, and the default ones that it can replace."),

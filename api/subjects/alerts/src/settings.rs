@@ -58,8 +58,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Stops the messages of some rules for a time. The end of an alert that was sent is still sent."),
         documents::list::<AlertSilence>(SILENCES, "listAlertSilences", |_| Ok(ListKey::ALL))
             .needs(Permission::ClusterRead)
-            .about("Lists the silences that have not ended, oldest first.")
-            .reads(&["limit", "cursor"]),
+            .about("Lists the silences that have not ended, oldest first."),
         documents::read::<AlertSilence>(SILENCE, "getAlertSilence")
             .needs(Permission::ClusterRead)
             .about("Returns a silence."),

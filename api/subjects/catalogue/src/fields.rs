@@ -25,8 +25,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Defines an own field. Its objects then accept a value under its key in `fields`."),
         documents::list::<OwnField>(PATH, "listFields", |_| Ok(ListKey::ALL))
             .needs(Permission::SettingsRead)
-            .about("Lists all own fields with the archived ones, oldest first.")
-            .reads(&["limit", "cursor"]),
+            .about("Lists all own fields with the archived ones, oldest first."),
         documents::read::<OwnField>(ONE, "getField").needs(Permission::SettingsRead).about("Returns an own field."),
         routes::patch(&FORM, ONE, "changeField")
             .needs(Permission::SettingsWrite)

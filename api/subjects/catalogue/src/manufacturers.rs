@@ -19,8 +19,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Creates a manufacturer, which products can then name."),
         documents::list::<Manufacturer>(PATH, "listManufacturers", |_| Ok(ListKey::ALL))
             .needs(Permission::CatalogRead)
-            .about("Lists manufacturers, oldest first.")
-            .reads(&["limit", "cursor"]),
+            .about("Lists manufacturers, oldest first."),
         documents::read::<Manufacturer>(ONE, "getManufacturer")
             .needs(Permission::CatalogRead)
             .about("Returns a manufacturer."),

@@ -48,8 +48,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Creates a price list without prices. No other price list may have the same code."),
         documents::list::<PriceList>(PATH, "listPriceLists", |_| Ok(ListKey::ALL))
             .needs(Permission::CatalogRead)
-            .about("Lists price lists with their prices, oldest first.")
-            .reads(&["limit", "cursor"]),
+            .about("Lists price lists with their prices, oldest first."),
         documents::read::<PriceList>(ONE, "getPriceList")
             .needs(Permission::CatalogRead)
             .about("Returns a price list.")

@@ -42,8 +42,7 @@ pub fn endpoints() -> Vec<Endpoint> {
         ),
         documents::list::<ApiKey>(PATH, "listApiKeys", |_| Ok(ListKey::ALL))
             .needs(Permission::ApiKeysRead)
-            .about("Lists the keys of programs, oldest first.")
-            .reads(&["limit", "cursor"]),
+            .about("Lists the keys of programs, oldest first."),
         documents::read::<ApiKey>(ONE, "getApiKey")
             .needs(Permission::ApiKeysRead)
             .about("Returns a key, without its secret."),

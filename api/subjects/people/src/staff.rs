@@ -63,8 +63,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .may_fail_with(&[Code::MailUnavailable]),
         documents::list::<Staff>(PATH, "listStaff", |_| Ok(ListKey::ALL))
             .needs(Permission::StaffRead)
-            .about("Lists the members of staff, oldest first.")
-            .reads(&["limit", "cursor"]),
+            .about("Lists the members of staff, oldest first."),
         documents::read::<Staff>(ONE, "getStaff").needs(Permission::StaffRead).about("Returns a member of staff."),
         Endpoint::write(Method::PATCH, ONE, "changeStaff", patch)
             .needs(Permission::StaffWrite)

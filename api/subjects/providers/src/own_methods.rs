@@ -27,7 +27,6 @@ pub fn endpoints() -> Vec<Endpoint> {
             "Defines a payment method. To offer it, add its `code` to `payment_methods` of the checkout settings.",
         ),
         documents::list::<OwnPaymentMethod>(ALL, "listPaymentMethods", |_| Ok(ListKey::ALL))
-            .reads(&["limit", "cursor"])
             .needs(Permission::SettingsRead)
             .about("Lists the shop's own payment methods, oldest first."),
         documents::read::<OwnPaymentMethod>(ONE, "getPaymentMethod")

@@ -25,9 +25,7 @@ pub fn endpoints() -> Vec<Endpoint> {
         routes::create(&FORM, ALL, "createPage")
             .needs(Permission::CatalogWrite)
             .about("Creates a page of the storefront."),
-        list.needs(Permission::CatalogRead)
-            .about("Lists pages without their bodies, oldest first.")
-            .reads(&["limit", "cursor"]),
+        list.needs(Permission::CatalogRead).about("Lists pages without their bodies, oldest first."),
         outlines::endpoint(),
         documents::read::<Page>(ONE, "getPage").needs(Permission::CatalogRead).about("Returns a page."),
         routes::patch(&FORM, ONE, "changePage")

@@ -46,8 +46,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::OrdersRead)
             .about(
                 "Lists the checks about which staff must decide: VIES has answered late, never, or with another name.",
-            )
-            .reads(&["limit", "cursor"]),
+            ),
         Endpoint::act(Method::POST, "/api/v2/orders/{order_no}/vat-check", "checkOrderVatId", check_order)
             .needs(Permission::OrdersWrite)
             .or_needs(&[Permission::PaymentsWrite])

@@ -63,8 +63,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Adds an OpenID Connect provider for staff or for customers."),
         documents::list::<IdentityProvider>(PATH, "listIdentityProviders", |_| Ok(ListKey::ALL))
             .needs(Permission::StaffRead)
-            .about("Lists the identity providers, oldest first.")
-            .reads(&["limit", "cursor"]),
+            .about("Lists the identity providers, oldest first."),
         documents::read::<IdentityProvider>(ONE, "getIdentityProvider")
             .needs(Permission::StaffRead)
             .about("Returns an identity provider, without its secret."),

@@ -49,7 +49,6 @@ pub fn endpoints() -> Vec<Endpoint> {
                  Idempotency-Key, so use a new random one.",
         ),
         documents::list::<App>(ALL, "listApps", |_| Ok(ListKey::ALL))
-            .reads(&["limit", "cursor"])
             .needs(Permission::SettingsRead)
             .about("Lists apps, oldest first."),
         documents::read::<App>(ONE, "getApp")

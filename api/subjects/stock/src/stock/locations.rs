@@ -35,8 +35,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Creates a location. No other location may have the same code."),
         documents::list::<Location>(PATH, "listLocations", |_| Ok(ListKey::ALL))
             .needs(Permission::StockRead)
-            .about("Lists all but the default location, oldest first.")
-            .reads(&["limit", "cursor"]),
+            .about("Lists all but the default location, oldest first."),
         documents::read::<Location>(ONE, "getLocation").needs(Permission::StockRead).about("Returns a location."),
         documents::patch::<Location, LocationPatch>(ONE, "changeLocation")
             .needs(Permission::StockWrite)
