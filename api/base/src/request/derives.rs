@@ -55,7 +55,8 @@ macro_rules! checked_struct {
             type Valid = Fields;
 
             fn check(self, check: &mut Check, at: std::fmt::Arguments<'_>) -> Option<Fields> {
-                let (mut own, broken_rules) = (Check::default(), (&self).faults());
+                let broken_rules = (&self).faults();
+                let mut own = Check::default();
                 $(let $field = self.$field.check(&mut own, format_args!("/{}", stringify!($field)));)*
                 check.report(at, in_order(own, broken_rules, &$first));
                 Some(Fields { $($field: $field?),* })
@@ -67,7 +68,8 @@ macro_rules! checked_struct {
             type Valid = $crate::documents::FieldChanges;
 
             fn check(self, check: &mut Check, at: std::fmt::Arguments<'_>) -> Option<Self::Valid> {
-                let (mut own, broken_rules) = (Check::default(), (&self).faults());
+                let broken_rules = (&self).faults();
+                let mut own = Check::default();
                 let mut changes = Self::Valid::default();
                 $(changes.read(&mut own, "", stringify!($field), self.$field);)*
                 check.report(at, in_order(own, broken_rules, &$first));
