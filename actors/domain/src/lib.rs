@@ -63,6 +63,7 @@ pub mod reviews;
 pub mod rewrite;
 pub mod rule_request;
 pub mod shop;
+pub mod simplified;
 pub mod sku;
 pub mod stock;
 pub mod time;

@@ -19,7 +19,7 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use crate::paged::{SharedPages, TableFailure, ViewDisk};
 
 /// Changes with the entries or their meaning within a release.
-const FORMAT: u8 = 9;
+const FORMAT: u8 = 10;
 /// Each release builds its own tables, so it can correct them.
 const RELEASE: &str = env!("CARGO_PKG_VERSION");
 const SAVEPOINT: &str = "savepoint";

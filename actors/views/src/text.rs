@@ -1,17 +1,12 @@
 //! How texts are compared in a search, and the terms by which they are found in an index.
 
-use std::{ops::Range, sync::LazyLock};
+use std::ops::Range;
 
+use agora_domain::simplified::simplified;
 use icu_normalizer::{ComposingNormalizerBorrowed, DecomposingNormalizerBorrowed};
 
 /// Maximum length of a term, in characters. The rest of a longer word is ignored.
 const TERM_CHARS_MAX: usize = 40;
-
-/// Traditional and Japanese characters with their simplified ones, sorted.
-static SIMPLIFIED: LazyLock<Vec<(char, char)>> = LazyLock::new(|| {
-    let lines = include_str!("simplified.txt").lines().filter(|line| !line.starts_with('#'));
-    lines.flat_map(str::split_whitespace).filter_map(|pair| pair.chars().next().zip(pair.chars().nth(1))).collect()
-});
 
 /// Returns a text in the form in which texts are compared and sorted: in lower case, without accents
 /// and invisible characters, in the usual width, in simplified Chinese and in hiragana.
@@ -89,11 +84,7 @@ fn in_one_script(letter: char) -> char {
     match letter {
         // Katakana are the hiragana, moved by a fixed distance.
         '\u{30a1}'..='\u{30f6}' => char::from_u32(u32::from(letter) - 0x60).unwrap_or(letter),
-        '\u{3400}'.. => {
-            let at = SIMPLIFIED.binary_search_by_key(&letter, |(from, _)| *from).ok();
-            at.and_then(|at| SIMPLIFIED.get(at)).map_or(letter, |(_, to)| *to)
-        }
-        _ => letter,
+        _ => simplified(letter),
     }
 }
 
@@ -158,7 +149,7 @@ pub(crate) enum Gap {
     Space,
 }
 
-/// A run of letters, a run of digits, or one character of a script without spaces.
+/// A run of letters, a number, or one character of a script without spaces.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct TextPiece<'a> {
     pub text: &'a str,
@@ -173,16 +164,36 @@ impl TextPiece<'_> {
     }
 }
 
+/// Whether the character at a position is the decimal mark of a number. Those of `1.2.3` and `36,38,40` are not.
+fn is_decimal_mark(text: &str, at: usize) -> bool {
+    let is_digit = |letter: char| letter.is_ascii_digit();
+    let Some((before, rest)) = text.split_at_checked(at) else { return false };
+    let Some(after) = rest.strip_prefix(['.', ',']) else { return false };
+    if !before.ends_with(is_digit) || !after.starts_with(is_digit) {
+        return false;
+    }
+
+    // In `1.5,2.5` the comma separates two numbers.
+    let rivals: &[char] = if rest.starts_with('.') { &['.'] } else { &['.', ','] };
+    let earlier = before.trim_end_matches(is_digit).strip_suffix(rivals);
+    let later = after.trim_start_matches(is_digit).strip_prefix(rivals);
+    !earlier.is_some_and(|text| text.ends_with(is_digit)) && !later.is_some_and(|text| text.starts_with(is_digit))
+}
+
 /// Splits a [`folded`] text.
 pub(crate) fn pieces(text: &str) -> Vec<TextPiece<'_>> {
     let mut pieces: Vec<TextPiece<'_>> = Vec::new();
     let (mut start, mut gap) = (0, Gap::Space);
     for (at, letter) in text.char_indices() {
         let Some(script) = Script::of(letter) else {
-            // 1.5 is not 15.
-            let is_decimal =
+            if is_decimal_mark(text, at) {
+                continue;
+            }
+
+            // 1.2.3 is not 123.
+            let ends_number =
                 matches!(letter, '.' | ',') && pieces.last().is_some_and(|last| last.script == Script::Digits);
-            gap = gap.max(if is_decimal || letter.is_whitespace() { Gap::Space } else { Gap::Separator });
+            gap = gap.max(if ends_number || letter.is_whitespace() { Gap::Space } else { Gap::Separator });
             continue;
         };
         let end = at + letter.len_utf8();
@@ -212,8 +223,10 @@ pub(crate) fn groups(pieces: &[TextPiece<'_>], widest: Gap) -> Vec<Range<usize>>
     ranges.collect()
 }
 
+/// Returns some pieces as one term, in which every decimal mark is a point.
 pub(crate) fn joined(pieces: &[TextPiece<'_>], range: Range<usize>) -> String {
-    pieces.get(range).unwrap_or_default().iter().map(|piece| piece.text).collect()
+    let term: String = pieces.get(range).unwrap_or_default().iter().map(|piece| piece.text).collect();
+    if term.contains(',') { term.replace(',', ".") } else { term }
 }
 
 /// Calls `add` with each term under which a text is found. `HP-400X` has `hp`, `400`, `x`, `400x` and
@@ -225,6 +238,8 @@ pub(crate) fn index_terms(text: &str, mut add: impl FnMut(&str)) {
     for (at, piece) in pieces.iter().enumerate() {
         if pieces.get(at + 1).is_some_and(|next| piece.pairs_with(next)) {
             add(&joined(&pieces, at..at + 2));
+        } else if piece.script == Script::Digits {
+            add(shortened(&joined(&pieces, at..at + 1)));
         } else {
             add(shortened(piece.text));
         }
@@ -256,7 +271,6 @@ mod tests {
         ] {
             assert_eq!(folded(text), expected);
         }
-        assert!(SIMPLIFIED.is_sorted());
     }
 
     #[test]
@@ -266,7 +280,9 @@ mod tests {
             index_terms(text, |term| terms.push(term.to_owned()));
             terms
         };
-        assert_eq!(terms("西湖龙井 1.5"), ["西湖", "湖龙", "龙井", "井", "1", "5"]);
+        assert_eq!(terms("西湖龙井 1.5"), ["西湖", "湖龙", "龙井", "井", "1.5"]);
+        assert_eq!(terms("0,75l 1.5,2.5"), ["0.75", "l", "1.5", "2.5", "0.75l", "0.75l"]);
+        assert_eq!(terms("1.2.3 36,38,40 7."), ["1", "2", "3", "36", "38", "40", "7"]);
         assert_eq!(terms("HP-400X（新茶）"), ["hp", "400", "x", "新茶", "茶", "400x", "hp400x"]);
         assert_eq!(terms("T恤"), ["t", "恤"]);
         assert_eq!(terms("— !"), [""; 0]);
