@@ -237,6 +237,7 @@ pub const HIDDEN_CATEGORY: &str = "HIDDEN_CATEGORY";
 const NO_PUBLIC_URL: &str = "NO_PUBLIC_URL";
 const OLD_TAX_TABLE: &str = "OLD_TAX_TABLE";
 const NO_EXCHANGE_RATE: &str = "NO_EXCHANGE_RATE";
+const OPTION_KEPT: &str = "OPTION_KEPT";
 const NO_WEIGHT: &str = "NO_WEIGHT";
 const NO_TAX_RATE: &str = "NO_TAX_RATE";
 
@@ -258,7 +259,7 @@ fn codes() -> Vec<&'static str> {
     checks
         .iter()
         .map(|one| one.warning("", "").code)
-        .chain([NO_PUBLIC_URL, NO_WEIGHT, NO_TAX_RATE, OLD_TAX_TABLE, NO_EXCHANGE_RATE])
+        .chain([NO_PUBLIC_URL, NO_WEIGHT, NO_TAX_RATE, OLD_TAX_TABLE, NO_EXCHANGE_RATE, OPTION_KEPT])
         .collect()
 }
 
@@ -268,6 +269,12 @@ impl NameWarning {
         let message =
             format!("invoices in {value} lack a recent rate to the national currency: add one, and correct them");
         Self { code: NO_EXCHANGE_RATE, pointer: "/exchange_rates".to_owned(), value, message }
+    }
+
+    /// `value` names an option of a payment account that a patch has omitted.
+    pub fn option_kept(value: String) -> Self {
+        let message = format!("{value} was omitted, and keeps its value: send null to remove it");
+        Self { code: OPTION_KEPT, pointer: format!("/options/{value}"), value, message }
     }
 
     /// `value` lists the states.

@@ -76,7 +76,34 @@ async fn a_patch_keeps_the_options_that_it_omits() {
 
     let account = set_options(&shop, json!({"scenes": ["JSAPI"]})).await.expect(200);
     assert_eq!(account["options"], json!({"scenes": ["JSAPI"], "app_ids": ["wx2"], "shipping_app_ids": ["wx2"]}));
+    assert_eq!(kept_options(&account), ["app_ids", "shipping_app_ids"]);
 
     let account = set_options(&shop, json!({"scenes": null, "shipping_app_ids": null})).await.expect(200);
     assert_eq!(account["options"], json!({"app_ids": ["wx2"]}));
+}
+
+fn kept_options(account: &Value) -> Vec<String> {
+    let warnings = account["warnings"].as_array().into_iter().flatten();
+    warnings.filter(|one| one["code"] == "OPTION_KEPT").map(|one| text(&one["value"])).collect()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_patch_with_only_empty_options_removes_those_of_release_0_8() {
+    let shop = ProviderBench::start(Brand::Wechat).await;
+    let path = format!("/api/v2/payment-providers/{}", shop.account_id);
+    let change =
+        async |body: Value| shop.write(ask(Method::PATCH, &path).json(&body).header("if-match", "*")).await.expect(200);
+    let limits = json!({"max_minor": 30_000, "daily_limit_minor": 300_000});
+    let options = json!({"scenes": ["JSAPI"], "transfer_limits": limits});
+    assert_eq!(change(json!({"options": options})).await.get("warnings"), None);
+    assert_eq!(change(json!({"name": "Shop"})).await.get("warnings"), None);
+
+    // Programs of both releases send this.
+    let account = change(json!({"name": "Main", "options": {}})).await;
+    assert_eq!(account["options"], options);
+    assert_eq!(kept_options(&account), ["scenes"]);
+
+    let account = change(json!({"options": {}})).await;
+    assert_eq!(account["options"], json!({"transfer_limits": limits}));
+    assert_eq!(account.get("warnings"), None);
 }

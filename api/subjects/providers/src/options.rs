@@ -22,7 +22,8 @@ use agora_domain::{
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// A missing option keeps its value, and `null` restores its default.
+/// A missing option keeps its value, and `null` restores its default. A patch that has only empty `options`
+/// removes all of them except `transfer_limits`.
 #[derive(Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub(super) struct AccountOptionsPatch {
@@ -46,6 +47,19 @@ pub(super) struct AccountOptionsPatch {
 }
 
 impl AccountOptionsPatch {
+    /// Returns the options of an account that release 0.8 would have removed, because the patch omits them.
+    pub(super) fn omitted(&self, options: &AccountOptions) -> Vec<&'static str> {
+        let all = [
+            ("scenes", self.scenes.is_missing() && options.scenes.is_some()),
+            ("huabei", self.huabei.is_missing() && !options.huabei.is_empty()),
+            ("order_codes", self.order_codes.is_missing() && options.order_codes),
+            ("app_ids", self.app_ids.is_missing() && !options.app_ids.is_empty()),
+            ("shipping_app_ids", self.shipping_app_ids.is_missing() && !options.shipping_app_ids.is_empty()),
+            ("transfer_scene", self.transfer_scene.is_missing() && options.transfer_scene.is_some()),
+        ];
+        all.into_iter().filter_map(|(name, is_omitted)| is_omitted.then_some(name)).collect()
+    }
+
     pub(super) fn apply(self, stored: AccountOptions) -> AccountOptions {
         AccountOptions {
             scenes: self.scenes.0.unwrap_or(stored.scenes),

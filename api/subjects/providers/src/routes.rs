@@ -15,6 +15,7 @@ use agora_api_base::{
         schema::one_of,
         time::Time,
         typed::{Created, Json, TypedReply},
+        warnings::NameWarning,
     },
     shared::wechat_apps::sign_in_settings,
     state::ApiState,
@@ -135,6 +136,9 @@ struct ProviderAccountView<S: ServiceFamily> {
     keys_status: KeysStatus,
     /// When the keys stop working; null if they have no end.
     keys_expire_at: Option<Time>,
+    /// Only after a patch: the options that it has omitted, and that keep their values.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    warnings: Vec<NameWarning>,
 }
 
 #[derive(PartialEq, Serialize, JsonSchema)]
@@ -166,6 +170,7 @@ fn show<S: ServiceFamily>(api: &ApiState, document: &Document) -> ApiResult<Prov
             Some(_) => KeysStatus::Ok,
         },
         keys_expire_at: expiry.flatten().map(Time),
+        warnings: Vec::new(),
         account: DocumentView::with(account, document, document.index),
     })
 }
@@ -173,9 +178,10 @@ fn show<S: ServiceFamily>(api: &ApiState, document: &Document) -> ApiResult<Prov
 fn show_written<S: ServiceFamily, const STATUS: u16>(
     call: &Call,
     written: &Written,
+    warnings: Vec<NameWarning>,
 ) -> ApiResult<TypedReply<DeclaredAccount<S>, STATUS>> {
     let document = written_document(written)?;
-    let reply = TypedReply::new(&InFamily::new(show(&call.api, document)?));
+    let reply = TypedReply::new(&InFamily::new(ProviderAccountView { warnings, ..show(&call.api, document)? }));
     Ok(reply.version(document.version).written(written))
 }
 
@@ -186,7 +192,8 @@ async fn create<S: ServiceFamily>(
     let account = given.content.check(&call.api)?;
     check_level(&call, &account)?;
     let written = call.write(DocumentRequest::create(&account)).await.map_err(explain_second_account)?;
-    Ok(show_written(&call, &written)?.at(documents::location::<ExternalAccount<S>>(&written, call.route())?))
+    Ok(show_written(&call, &written, Vec::new())?
+        .at(documents::location::<ExternalAccount<S>>(&written, call.route())?))
 }
 
 async fn list<S: ServiceFamily>(call: Call) -> ApiResult<Json<PageView<DeclaredAccount<S>>>> {
@@ -219,10 +226,11 @@ async fn change<S: ServiceFamily>(
     let patch_hash = call.secret("provider account", &json_text(&patch))?;
     let hashed = DocumentRequest::patch::<ExternalAccount<S>>(document.id, &patch_hash);
     let key = call.key(&hashed.if_version(expected.fingerprint()).into())?;
+    let warnings = patch.warnings(&account.options);
     let account = patch.apply(&call.api, account)?;
     check_level(&call, &account)?;
     let put = DocumentRequest::put(document.id, &account).if_version(expected.choose(document.version));
-    show_written(&call, &call.write_under(key, put).await.map_err(explain_second_account)?)
+    show_written(&call, &call.write_under(key, put).await.map_err(explain_second_account)?, warnings)
 }
 
 /// Nodes of release 0.7 cannot use an account with a key that they do not know.
