@@ -89,17 +89,17 @@ function BestSellers({ day }) {
   // Each response has a new token, also if nothing was sold.
   const state = orders < MANY_ORDERS ? JSON.stringify(total?.figures) : Math.floor(now.value / 60_000);
   const cell = useMemo(() => total?.cell, [state, total?.currency]);
-  const query = { cell, level: 'sku', metrics: 'units,net_sales', limit: BEST_SELLERS + 1 };
+  const query = { cell, level: 'sku', metrics: 'units,returned_units,net_sales', limit: BEST_SELLERS + 1 };
   const { data, error } = useResource(orders > 0 && '/reports/drill', query);
   /** @type {import('../../browser/types').SalesRow[] | undefined} */
   const rows = total && !orders ? [] : data?.rows;
-  const best = rows?.flatMap(({ keys: [{ name }], figures: { units, net_sales }, cell: own }) =>
-    units && net_sales
+  const best = rows?.flatMap(({ keys: [{ name }], figures: { units = 0, returned_units = 0, net_sales }, cell: own }) =>
+    units > returned_units && net_sales
       ? {
           name,
           value: Math.max(0, net_sales.amount),
           shown: html`
-            <span class="faint">${t('{n} sold', { n: units })}</span> ${money(net_sales)}
+            <span class="faint">${t('{n} sold', { n: units - returned_units })}</span> ${money(net_sales)}
           `,
           href: href('/reports/drill', { cell: own, name, report: '/reports', view: 'range=today' }),
         }

@@ -241,6 +241,31 @@ async fn live_sales_count_the_paid_orders() {
     trade.bench.send(get("/api/v2/reports/live?span=year")).await.problem(400, "VALIDATION_FAILED");
 }
 
+/// woocommerce/woocommerce-blocks#3470 (a refunded product stays a best seller), woocommerce/woocommerce#22581 (it
+/// is listed with negative units).
+#[tokio::test(flavor = "multi_thread")]
+async fn best_sellers_are_ranked_by_the_units_that_were_not_refunded() {
+    let trade = Trade::start().await;
+    let bench = &trade.bench;
+    let sell = async |code: &str, units: u64| {
+        let sku = bench.sku(code, 100, units).await;
+        let order_no = text(&bench.place(&trade.li, &[(&sku, units)]).await.expect(201)["order_no"]);
+        bench.write(post(&format!("/api/v2/orders/{order_no}/pay"), json!({"provider": "balance"}))).await.expect(200);
+        order_no
+    };
+    let whole = json!({"order_no": sell("POT", 9).await, "all": true});
+    let part = json!({"order_no": sell("JAR", 8).await, "lines": [{"line_id": 1, "qty": 7}]});
+    for refund in [whole, part] {
+        bench.write(post("/api/v2/refunds", refund)).await.expect(201);
+    }
+
+    let is_refunded = |live: &Value| live["figures"]["units"] == 20 && live["figures"]["revenue"] == money(10_900);
+    let live = bench.until("/api/v2/reports/live?span=week", is_refunded).await;
+    let best: Value =
+        live["best"].as_array().unwrap().iter().map(|one| json!([one["sku_code"], one["units"]])).collect();
+    assert_eq!(best, json!([["TEA-1", 2], ["CUP-1", 1], ["JAR", 1]]));
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn the_palette_finds_orders_skus_and_customers() {
     let trade = Trade::start().await;

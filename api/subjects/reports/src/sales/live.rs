@@ -67,7 +67,7 @@ pub struct BestSellerView {
     sku_id: Text<SkuId>,
     sku_code: String,
     name: String,
-    /// The units that were sold.
+    /// The units that were sold, less those that were refunded in the period.
     #[schemars(range(min = 0))]
     units: i64,
     /// After discounts, including tax.
@@ -91,6 +91,10 @@ pub struct FunnelView {
     /// The orders that have reached this step, also if they were cancelled afterwards.
     #[schemars(range(min = 0))]
     shipped: i64,
+}
+
+fn kept_units(sums: &FactSums) -> i64 {
+    sums.units.saturating_sub(sums.returned_units)
 }
 
 /// Returns false if there were too many rows to visit them all.
@@ -157,8 +161,8 @@ impl SpanSales {
             }
         })?;
 
-        let mut best = Vec::from_iter(skus.into_iter().filter(|(_, sums)| sums.units > 0));
-        best.sort_unstable_by_key(|(sku, sums)| Reverse((sums.units, sums.total_sales(), *sku)));
+        let mut best = Vec::from_iter(skus.into_iter().filter(|(_, sums)| kept_units(sums) > 0));
+        best.sort_unstable_by_key(|(sku, sums)| Reverse((kept_units(sums), sums.total_sales(), *sku)));
         best.truncate(BEST_SELLERS);
         Ok(Self { best, customers: customers.len(), is_complete: has_all && reading.progress.is_built, ..sales })
     }
@@ -188,7 +192,7 @@ impl SpanSales {
                 sku_id: Text(id),
                 sku_code: terms.map(|terms| terms.code.clone()).unwrap_or_default(),
                 name: terms.map(|terms| terms.name.clone()).unwrap_or_default(),
-                units: sums.units,
+                units: kept_units(&sums),
                 revenue: Money::new(sums.total_sales(), currency).into(),
                 product_id: product.map(ProductEntry::id_text),
                 picture: product.and_then(|product| product.picture.clone()),
