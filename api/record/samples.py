@@ -130,7 +130,9 @@ class Samples:
     def invented(self, schema: Schema, name: str) -> Any:
         match type_of(schema):
             case "object":
-                return {key: self.first(schema["properties"][key], key) for key in schema.get("required", [])}
+                fields = schema.get("properties", {})
+                aliased = [key for key, field in fields.items() if "Required, unless `" in field.get("description", "")]
+                return {key: self.first(fields[key], key) for key in [*schema.get("required", []), *aliased]}
             case "array":
                 return [self.first(schema["items"], name)] * max(1, schema.get("minItems", 1))
             case "integer" | "number":

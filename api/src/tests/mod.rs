@@ -91,6 +91,7 @@ mod recovery_file;
 mod reference;
 mod refunds;
 mod rehearsals;
+mod releases;
 mod request_limits;
 mod reservations;
 mod reversals;

@@ -69,6 +69,11 @@ impl Samples {
                 // A line without units is rejected as a whole.
                 let has_units = name == "lines" && schema["properties"]["quantity"].is_object();
                 let names = names.chain(has_units.then(|| "quantity".to_owned()));
+                // A field with an alias is required under one of its names.
+                let properties = schema["properties"].as_object().into_iter().flatten();
+                let aliased =
+                    properties.filter(|(_, field)| field["description"].to_string().contains("Required, unless `"));
+                let names = names.chain(aliased.map(|(name, _)| name.clone()));
                 // An order needs one of the two names of its buyer.
                 let names = names.chain(schema["properties"].get("reservation_id").map(|_| "user_id".to_owned()));
                 names.map(|name| (name.clone(), self.value(&schema["properties"][&name], &name))).collect()
@@ -354,6 +359,10 @@ async fn requests_are_accepted_at_the_limits_of_their_schemas_and_rejected_beyon
             if name == "NewCarrierAccount" && path == ["keys", "app_id"] {
                 path[1] = "partner_id".to_owned();
             } else if name == "NewCarrierAccount" && path[0] == "options" {
+                continue;
+            }
+            // An alias has the type of the field that replaces it, and cannot be sent beside it.
+            if field["deprecated"] == true {
                 continue;
             }
             let trial =

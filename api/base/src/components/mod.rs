@@ -12,7 +12,7 @@ use std::{borrow::Cow, collections::BTreeSet};
 use schemars::{JsonSchema, Schema, SchemaGenerator, generate::SchemaSettings};
 use serde_json::{Map, Value};
 
-pub use self::shapes::require;
+pub use self::shapes::{alias, require};
 use self::shapes::{ShapeRules, add_fields};
 
 /// The beginning of a reference to a named schema.

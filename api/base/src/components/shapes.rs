@@ -128,6 +128,23 @@ pub fn require(schema: &mut Schema, name: &str) {
     append(schema.ensure_object().entry("required").or_insert(Value::Null), &json!([name]));
 }
 
+/// Describes a `#[serde(alias)]`, which derived schemas omit. A request may have either name, so neither is required.
+pub fn alias(older: &'static str, name: &'static str) -> impl FnMut(&mut Schema) {
+    move |schema| {
+        let mut object = Value::Object(std::mem::take(schema.ensure_object()));
+        let mut field = object["properties"][name].clone();
+        let text = field["description"].as_str().unwrap_or_default().to_owned();
+        field["description"] = format!("Deprecated: use `{name}`.").into();
+        object["properties"][older] = field;
+
+        if items(&object["required"]).contains(&json!(name)) {
+            object["required"] = items(&object["required"]).iter().filter(|one| *one != name).cloned().collect();
+            object["properties"][name]["description"] = format!("{text} Required, unless `{older}` is given.").into();
+        }
+        *schema = Schema::try_from(object).expect("an object is a schema");
+    }
+}
+
 /// Removes null from the allowed values, and returns whether it was one.
 fn take_null(keywords: &mut Map<String, Value>) -> bool {
     let mut was_allowed = false;

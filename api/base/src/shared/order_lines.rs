@@ -7,6 +7,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use crate::{
+    components::alias,
     endpoint::Call,
     request::{check::Check, inputs::Ranged},
     response::problem::ApiResult,
@@ -15,10 +16,10 @@ use crate::{
 
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[schemars(rename = "ReturnedLine")]
+#[schemars(rename = "ReturnedLine", transform = alias("qty", "quantity"))]
 pub struct LineUnitsBody {
     line_id: Ranged<u32, 1, { ITEMS_MAX as i64 }>,
-    /// Units of this line. The deprecated name `qty` is also accepted.
+    /// Units of this line.
     #[serde(alias = "qty")]
     quantity: Ranged<u32, 1, { QUANTITY_UNITS_MAX as i64 }>,
 }

@@ -6,6 +6,7 @@
 //! separately.
 
 use agora_api_base::{
+    components::alias,
     endpoint::{Call, Endpoint, JsonBody, Later},
     request::checked_body::valid,
     response::{problem::ApiResult, typed::Json},
@@ -33,11 +34,12 @@ pub fn endpoints() -> Vec<Endpoint> {
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(transform = alias("peer_addr", "peer"), transform = alias("http_addr", "http"))]
 struct NewMemberAddress {
-    /// `host:port` for connections between nodes. `peer_addr` is accepted too.
+    /// `host:port` for connections between nodes.
     #[serde(alias = "peer_addr")]
     peer: String,
-    /// `host:port` of the API. `http_addr` is accepted too.
+    /// `host:port` of the API.
     #[serde(default, alias = "http_addr")]
     http: Option<String>,
 }

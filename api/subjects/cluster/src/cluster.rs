@@ -10,6 +10,7 @@ use std::fmt;
 use agora_actors::Member;
 use agora_api_base::{
     access::auth::Access,
+    components::alias,
     duties::{JOINING, READER, SPARE, STANDBY, VOTER, duty, known_roster},
     endpoint::{Call, Endpoint, Later, NoBody, OptionalBody, Valid},
     kinds::{Awaited, JoinsAs, Roster},
@@ -87,15 +88,16 @@ fn maybe_node_id<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u6
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(transform = alias("peer_addr", "peer"), transform = alias("http_addr", "http"))]
 pub struct NewMember {
     /// The id of the node.
     #[serde(deserialize_with = "node_id")]
     #[schemars(range(min = 1))]
     pub id: u64,
-    /// `host:port` for connections between nodes. `peer_addr` is accepted too.
+    /// `host:port` for connections between nodes.
     #[serde(rename = "peer", alias = "peer_addr")]
     pub peer_addr: String,
-    /// `host:port` of the API. `http_addr` is accepted too.
+    /// `host:port` of the API.
     #[serde(rename = "http", alias = "http_addr")]
     pub http_addr: String,
     /// A `voter` gets its vote from the leader when that is safe. A `reader` never votes, and is removed

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use agora_api_base::{
+    components::alias,
     request::{
         check::Check,
         inputs::{FreeText, GivenId, GivenOrder, Ranged},
@@ -50,10 +51,10 @@ pub struct CaseBody {
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[schemars(inline)]
+#[schemars(inline, transform = alias("qty", "quantity"))]
 struct CaseLineBody {
     line_id: GivenLineId,
-    /// `qty` is accepted too.
+    /// Units of this line.
     #[serde(alias = "qty")]
     quantity: GivenCaseUnits<1>,
     /// For `EXCHANGE`: the SKU to send instead. Default: the same one.
