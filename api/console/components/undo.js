@@ -38,7 +38,13 @@ const kinds = () => ({
 });
 
 /** @param {Conflict} conflict */
-const reasonOf = ({ reason, kind, fields }) =>
+const reasonOf = conflict =>
+  conflict.kind === 'gift_card' && conflict.reason !== 'REFUSED'
+    ? t('Used or edited since. These cards are disabled, unless you have corrected their balance. Check them, and enable them again.')
+    : commonReasonOf(conflict);
+
+/** @param {Conflict} conflict */
+const commonReasonOf = ({ reason, kind, fields }) =>
   ({
     CHANGED: fields.length
       ? t('Edited since. The later values stay.')

@@ -16,8 +16,10 @@ const causes = () => ({
   AMOUNT_TOO_PRECISE: t('The price has more decimals than its currency.'),
   ANY_OPTION: t('Each value of an option needs its own SKU.'),
   BARCODE_DAMAGED: t('A spreadsheet has rounded the barcode. Save this column as text.'),
+  CARD_BALANCE_DIFFERS: t('The shop has this gift card with another balance, which stays. Correct it on the card’s page.'),
   CARD_CODE_MISSING: t('The code is incomplete or too short. Add an e-mail address, to which a new code is sent.'),
   CARD_CODE_REPLACED: t('The code is incomplete or too short, so the customer gets a new one by e-mail.'),
+  CARD_DISABLED: t('The shop has this gift card, and it stays disabled. Check its balance, and enable it.'),
   CARD_UNUSABLE: t('The gift card is empty or disabled.'),
   CELL_DIFFERS: t('The order gets this field from another row.'),
   CELL_ERROR: t('The formula has no result. Correct it in a spreadsheet.'),
@@ -65,6 +67,9 @@ const causes = () => ({
   IN_USE: t('Another product or an order uses a SKU or another value of this product.'),
   LEADING_ZEROS: t('The shop has this SKU without the leading zeros. If it is the same product, write it that way.'),
   LIMIT_EXCEEDED: t('A limit would be exceeded.'),
+  LIST_LEFT_OUT: t(
+    'The shop has renamed or removed this price list since the export. To create it again, remove the column “SKU id”.',
+  ),
   LIST_PAUSED: t('Columns with its terms are missing, so a new price list is paused. Check it before you activate it.'),
   MERGED_NUMBER: t('A number in merged cells counts in full for each of their rows.'),
   MISSING_CURRENCY: t('The price has no currency. Choose one for the import.'),
@@ -107,6 +112,7 @@ const causes = () => ({
   SEVERAL_PARCELS: t('The order needs several parcels. Ship it on its page.'),
   SHEET_JOINED: t('The rows of this sheet or file are imported.'),
   SHEET_LEFT_OUT: t('This sheet is hidden or has other columns, and is not imported.'),
+  SHOP_REVIEWS: t('Reviews of the shop as a whole have no product, and are left out.'),
   SKU_OF_OTHER_PRODUCT: t('The SKU belongs to another product.'),
   STOCK_CHANGED: t('The stock has changed since the file was exported. Count again.'),
   STOCK_ELSEWHERE: t(
@@ -165,6 +171,7 @@ const OF_MANY_ROWS = [
   'COLUMN_MATTERS',
   'COLUMN_SKIPPED',
   'FILE_LEFT_OUT',
+  'LIST_LEFT_OUT',
   'LIST_PAUSED',
   'MISSING_VARIANTS',
   'NET_PRICES',
@@ -172,12 +179,15 @@ const OF_MANY_ROWS = [
   'ROUNDED_BY_FORMAT',
   'SHEET_JOINED',
   'SHEET_LEFT_OUT',
+  'SHOP_REVIEWS',
   'TYPE_AS_CATEGORY',
   'WALLET_NOT_CREDITED',
 ];
 /** The causes of these say what happens. */
 const WITH_EFFECT = [
+  'CARD_BALANCE_DIFFERS',
   'CARD_CODE_REPLACED',
+  'CARD_DISABLED',
   'CUSTOMER_BLOCKED',
   'CUSTOMER_DIFFERS',
   'CUSTOMER_REPLACED',

@@ -23,6 +23,7 @@ import { Movements } from './sku/movements.js';
 import { Policy } from './sku/policy.js';
 import { Proof } from './sku/proof.js';
 import { Safety } from './sku/safety.js';
+import { Shortfall } from './sku/shortfall.js';
 import { levelTone, stockAt, UnitsTable } from './stock/levels.js';
 import { NewTransfer } from './stock/new-transfer.js';
 
@@ -81,6 +82,7 @@ export default function SkuPage({ id }) {
           <//>
         `
       }>
+      <${Shortfall} sku=${id} />
       ${waiting && html`
         <${Banner}
           text=${t(

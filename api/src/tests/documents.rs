@@ -72,6 +72,8 @@ fn every_kind_has_a_resource_and_every_resource_a_kind() {
     let kinds = kinds.filter(|kind| kind.name != "label_copy");
     // A rating is shown with its product.
     let kinds = kinds.filter(|kind| kind.name != "product_rating");
+    // A shortfall is shown in the tasks.
+    let kinds = kinds.filter(|kind| kind.name != "stock_shortfall");
     // The roster is shown with the members.
     let kinds = kinds.filter(|kind| kind.name != "roster");
     // Staff only count the requests of buyers, and see reports to WeChat as dead letters. Links follow pages.

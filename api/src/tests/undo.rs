@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use agora_domain::{AccountId, Sku, buyers::Customer, time::DAY_MS};
+use agora_domain::{AccountId, Sku, buyers::Customer, document::TERMS_LEVEL, sku::LocationId, time::DAY_MS};
 use tokio::time::{sleep, timeout};
 
 use super::{
@@ -200,6 +200,100 @@ async fn stock_loses_the_difference_and_keeps_later_sales_receipts_and_counts() 
     bench.undo(&later).await;
     bench.undo(&job).await;
     assert_eq!(codes.map(|code| sku(bench, code).available_units()), [12, 0, 95, 10, 10]);
+}
+
+async fn cancel(bench: &Bench, order_no: &str) {
+    bench.write(post(&format!("/api/v2/orders/{order_no}/cancel"), json!({}))).await.expect(200);
+}
+
+/// Waits until the tasks name these quantities of missing units.
+async fn await_shortfalls(bench: &Bench, expected: &[u64]) -> Value {
+    let is_reached = |tasks: &Value| {
+        let listed = tasks["shortfalls"].as_array().into_iter().flatten();
+        listed.filter_map(|one| one["quantity"].as_u64()).eq(expected.iter().copied())
+    };
+    bench.until("/api/v2/reports/tasks", is_reached).await
+}
+
+/// Imports 10 units as 100, orders 20 and 3 of them, and undoes the import. Returns it and the larger order.
+async fn oversell(bench: &Bench, code: &str) -> (String, String) {
+    bench.sku(code, 100, 10).await;
+    let job = import_stock(bench, &format!("{code},100")).await;
+    let order_no = buy(bench, code, 20).await;
+    buy(bench, code, 3).await;
+
+    assert_eq!(bench.undo(&job).await, json!({code: "SOLD"}));
+    (job, order_no)
+}
+
+/// Report: thelia/thelia#1405 (a cancellation adds units that were never there).
+#[tokio::test(flavor = "multi_thread")]
+async fn a_cancelled_order_frees_only_the_units_that_exist() {
+    let bench = &Bench::start().await;
+    let (job, order_no) = oversell(bench, "A").await;
+    let tasks = await_shortfalls(bench, &[13]).await;
+    assert_eq!(tasks["short_stock"], 1);
+    assert_eq!(tasks["shortfalls"][0]["sku_id"], id(bench, "A"));
+    assert!(job.ends_with(&text(&tasks["shortfalls"][0]["import_id"])));
+
+    // Neither a second round nor a new safety stock changes what is missing.
+    assert_eq!(bench.undo(&job).await, json!({"A": "SOLD"}));
+    let policy = ask(Method::PUT, &format!("/api/v2/stock/safety-policies/{}", id(bench, "A")));
+    bench.write(policy.json(&json!({"mode": "MANUAL", "quantity": 2})).header("if-match", "\"v0\"")).await.expect(200);
+    assert_eq!(sku(bench, "A").locations().at(LocationId::DEFAULT).safety, 15);
+
+    cancel(bench, &order_no).await;
+    assert!(sku(bench, "A").available_units() <= 5);
+    assert_eq!(await_shortfalls(bench, &[]).await.get("short_stock"), None);
+    assert_eq!(bench.stock(&id(bench, "A")).await, (10, 3, 5));
+
+    assert_eq!(bench.undo(&job).await, json!({}));
+    assert_eq!(sku(bench, "A").on_hand_units, 10);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_receipt_first_replaces_missing_units_and_a_count_or_an_import_settles_them() {
+    let bench = &Bench::start().await;
+    oversell(bench, "A").await;
+    bench.receive(&[(&id(bench, "A"), 5)]).await;
+    assert_eq!(sku(bench, "A").available_units(), 0);
+    await_shortfalls(bench, &[8]).await;
+    bench.receive(&[(&id(bench, "A"), 10)]).await;
+    await_shortfalls(bench, &[]).await;
+
+    oversell(bench, "B").await;
+    let count = json!({"sku_id": id(bench, "B"), "quantity": 30, "expected_quantity": 23, "reason": "count"});
+    bench.write(post("/api/v2/stock/set", count)).await.expect(200);
+    await_shortfalls(bench, &[]).await;
+
+    oversell(bench, "C").await;
+    import_stock(bench, "C,40").await;
+    await_shortfalls(bench, &[]).await;
+    assert_eq!(["A", "B", "C"].map(|code| sku(bench, code).available_units()), [2, 7, 17]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_missing_units_of_two_imports_add_up() {
+    let bench = &Bench::start().await;
+    bench.sku("A", 100, 10).await;
+    let older = import_stock(bench, "A,100").await;
+    let newer = import_stock(bench, "A,200").await;
+    let order_no = buy(bench, "A", 150).await;
+
+    assert_eq!(bench.undo(&newer).await, json!({"A": "SOLD"}));
+    assert_eq!(bench.undo(&older).await, json!({"A": "SOLD"}));
+    await_shortfalls(bench, &[50, 90]).await;
+
+    cancel(bench, &order_no).await;
+    await_shortfalls(bench, &[]).await;
+    assert_eq!(bench.stock(&id(bench, "A")).await, (10, 0, 10));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn until_the_upgrade_is_finished_an_undo_only_reports_missing_units() {
+    let bench = &Bench::at_level(TERMS_LEVEL).await;
+    oversell(bench, "A").await;
+    assert_eq!(read(bench, "reports/tasks").await.get("short_stock"), None);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -34,6 +34,8 @@ pub const FULFILMENT_LEVEL: u32 = 7;
 pub const AUDIT_LEVEL: u32 = 8;
 /// Feature level of release 0.9, from which orders keep the terms on which they were placed.
 pub const TERMS_LEVEL: u32 = 9;
+/// Feature level of release 0.10, from which guards follow money and goods wherever they move.
+pub const GUARDS_LEVEL: u32 = 10;
 
 /// Identifies one kind of documents.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

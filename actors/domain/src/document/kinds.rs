@@ -48,7 +48,8 @@ use crate::{
         MaintenancePlan, OpeningSettings, OrderNumbering, QueuePlace, ShopCss, ShopScript, TranslatedNames,
     },
     stock::{
-        AlertSettings, Location, Reservation, SafetyPolicy, SkuPolicy, StockAlert, StockCheck, StockSettings, Transfer,
+        AlertSettings, Location, Reservation, SafetyPolicy, SkuPolicy, StockAlert, StockCheck, StockSettings,
+        StockShortfall, Transfer,
     },
 };
 
@@ -99,6 +100,7 @@ const KINDS: &[DocumentRules] = &[
     DocumentRules::of::<AlertSettings>(),
     DocumentRules::of::<StockAlert>(),
     DocumentRules::of::<SafetyPolicy>(),
+    DocumentRules::of::<StockShortfall>(),
     DocumentRules::of::<StockCheck>(),
     DocumentRules::of::<Aftersale>(),
     DocumentRules::of::<AftersaleSettings>(),

@@ -30,8 +30,8 @@ mod stored;
 
 pub use self::{
     body::{
-        AUDIT_LEVEL, BODY_BYTES_MAX, DOCUMENTS_LEVEL, DocumentBody, DocumentKind, FULFILMENT_LEVEL, NoAction,
-        PAYMENTS_LEVEL, SELLING_LEVEL, TERMS_LEVEL, hide_secrets, to_json,
+        AUDIT_LEVEL, BODY_BYTES_MAX, DOCUMENTS_LEVEL, DocumentBody, DocumentKind, FULFILMENT_LEVEL, GUARDS_LEVEL,
+        NoAction, PAYMENTS_LEVEL, SELLING_LEVEL, TERMS_LEVEL, hide_secrets, to_json,
     },
     decide::DocumentRefusal,
     due::Due,

@@ -13,6 +13,7 @@ mod reservation;
 mod safety;
 mod safety_formula;
 mod settings;
+mod shortfall;
 mod transfer;
 mod transfer_moves;
 mod transfer_request;
@@ -33,5 +34,6 @@ pub use reservation::{
 pub use safety::{SAFETY_DAYS_MAX, SafetyLevel, SafetyMode, SafetyPolicy, WINDOW_DAYS_DEFAULT, WINDOW_DAYS_MIN};
 pub use safety_formula::{SERVICE_LEVELS, service_factor};
 pub use settings::{AllocationStrategy, DefaultLocation, StockSettings};
+pub use shortfall::{MissingUnits, StockShortfall};
 pub use transfer::{Transfer, TransferAction, TransferStatus};
 pub use transfer_request::{NewTransfer, TransferCommand, TransferStep, TransferredUnits};

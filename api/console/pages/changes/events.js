@@ -185,6 +185,7 @@ export const names = () =>
     'agent.delivery.cancelled': t('Agent’s delivery cancelled'),
     'inventory.safety_policy.calculated': t('Safety stock calculated'),
     ...edits('inventory.safety_policy', t('Safety stock')),
+    ...edits('inventory.shortfall', t('Missing units')),
     ...edits('inventory.sku_cost', t('Purchase cost')),
     ...edits('shop.stock_alerts', t('Alert threshold')),
     'marketing.coupon.created': t('Coupon issued'),

@@ -446,6 +446,12 @@ export function Tasks({ of }) {
       to: href('/vat-checks'),
       icon: 'percent',
     },
+    {
+      count: of.short_stock,
+      label: t('oversold variant|oversold variants', { n: of.short_stock }),
+      to: href(`/stock/${of.shortfalls?.[0].sku_id}`),
+      icon: 'boxes',
+    },
     useRefusedCarts(),
     useLowStock(of.low_stock ?? 0),
     {

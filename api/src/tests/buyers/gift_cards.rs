@@ -371,6 +371,35 @@ async fn an_import_never_refills_a_card_and_its_undo_keeps_the_used_ones() {
     shop.bench.send(balance_check("AAAABBBB2222")).await.problem(404, "NOT_FOUND");
 }
 
+/// firefly-iii/firefly-iii#11293 (a row is skipped as a duplicate without a word, and the balance is wrong).
+#[tokio::test(flavor = "multi_thread")]
+async fn an_undo_disables_a_used_card_and_the_corrected_file_reports_its_balance() {
+    let shop = CardShop::open().await;
+    let file = |balance: &str| format!("Gift card code,Balance,Currency\nAAAA-BBBB-1111,{balance},CNY\n");
+    let warnings = async |balance: &str| -> Vec<String> {
+        let import = shop.bench.import("", file(balance)).await;
+        assert_eq!(counts(&import), [0, 0, 1, 0]);
+        shop.bench.problems(&import).await.iter().map(|problem| text(&problem["code"])).collect()
+    };
+    let job = imports::path(&shop.bench.import("", file("2500.00")).await);
+    shop.redeem(&shop.place(1, 0).await, "AAAABBBB1111").await.expect(200);
+    assert!(warnings("2500.00").await.is_empty());
+
+    assert_eq!(shop.bench.undo(&job).await, json!({"1111": "IN_USE"}));
+    let order = shop.place(1, 0).await;
+    shop.redeem(&order, "AAAABBBB1111").await.expect(409);
+    assert_eq!(warnings("25.00").await, ["CARD_BALANCE_DIFFERS", "CARD_DISABLED"]);
+
+    let card = format!("gift-cards/{}", text(&shop.read("gift-cards").await["data"][0]["id"]));
+    shop.post(&format!("{card}/adjust"), json!({"amount_minor": -247_500})).await.expect(200);
+    shop.set(Method::PATCH, &card, json!({"disabled": false})).await;
+    assert!(warnings("25.00").await.is_empty());
+
+    // A second round leaves the corrected card alone.
+    shop.bench.undo(&job).await;
+    shop.redeem(&order, "AAAABBBB1111").await.expect(200);
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn cards_that_need_new_codes_are_imported_only_with_e_mail() {
     let shop = CardShop::open().await;

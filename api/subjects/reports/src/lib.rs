@@ -16,6 +16,7 @@ mod reading;
 mod reports;
 mod sales;
 mod search;
+mod shortfalls;
 mod spending;
 mod tax;
 mod underpriced;

@@ -39,6 +39,7 @@ use agora_domain::{
     payments::{CreditStatus, Refund, RefundStatus, Reversal, WalletCredit},
     people::Permission,
     reviews::{Review, ReviewStatus},
+    stock::StockShortfall,
     time::{DAY_MS, HOUR_MS, MINUTE_MS, Timestamp},
 };
 use agora_views::ShopTables;
@@ -56,6 +57,7 @@ use crate::{
         live::{BestSellerView, FunnelView, SalesFiguresView, SpanSales, TestSalesView},
         today::{self, SalesTodayView},
     },
+    shortfalls::{ShortfallView, listed_shortfalls},
     underpriced::{UnderpricedLine, underpriced_orders},
 };
 
@@ -208,6 +210,12 @@ struct TasksView {
     /// SKUs in `GET /stock?low=1`.
     #[serde(skip_serializing_if = "Option::is_none")]
     low_stock: Option<usize>,
+    /// SKUs with imported units that do not exist, and that an undo could not take back yet.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    short_stock: Option<u64>,
+    /// Those of the first 50 SKUs.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    shortfalls: Vec<ShortfallView>,
     /// The optional parts of the shop that are on, or have data.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     modules: Vec<ShopModule>,
@@ -374,6 +382,8 @@ async fn tasks(call: Call) -> ApiResult<Json<TasksView>> {
         payouts_held: lineage.map(|lineage| rows.are_payouts_held(lineage)).transpose()?.filter(|is_held| *is_held),
         webhooks_failing: waiting::<Webhook>(&rows, Webhook::IN_TROUBLE, call.may(Permission::WebhooksRead))?,
         low_stock,
+        short_stock: waiting::<StockShortfall>(&rows, StockShortfall::OPEN, has_stock)?,
+        shortfalls: if has_stock { listed_shortfalls(&rows)? } else { Vec::new() },
         modules: modules_in_use(&rows, call.api.shop.rules()?.as_ref())?,
         as_of_index,
     };

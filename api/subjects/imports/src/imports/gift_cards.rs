@@ -1,33 +1,29 @@
 //! Writes the gift cards of another shop.
 
-use agora_actors::ReadView;
+use agora_actors::{ReadView, read::StoredGiftCard};
 use agora_api_base::{
     response::problem::ApiResult,
     shared::gift_codes::{code_hash, new_code},
     state::ApiState,
 };
 use agora_domain::{
+    Money,
     document::{DocumentId, DocumentRequest},
     id::PrefixedId,
     payments::{GiftCard, GiftCardSource},
 };
-use agora_files::ImportedGiftCard;
+use agora_files::{ImportedGiftCard, RowIssue};
 use agora_language::TextArea;
 
-use super::writer::{Done, StepPlan};
+use super::writer::{Done, RowPlan, StepPlan};
 
 /// A card that the shop has already keeps its balance, so that a second import cannot refill it.
-pub fn plan(api: &ApiState, view: &ReadView, row: &ImportedGiftCard) -> ApiResult<StepPlan> {
+pub fn plan(api: &ApiState, view: &ReadView, row: &ImportedGiftCard) -> ApiResult<RowPlan> {
     let hash = code_hash(api, &row.identity);
     // An exported card is the same with and without its code.
     let id_hash = row.exported_id.as_deref().map(|id| code_hash(api, id));
-    let exported = row.exported_id.as_deref().and_then(|id| DocumentId::<GiftCard>::parse_prefixed(id).ok());
-    let is_from_here = exported.map_or(Ok(None), |id| view.gift_card(id.uid()))?.is_some();
-    let is_known = is_from_here
-        || view.document_by_code::<GiftCard>(&hash)?.is_some()
-        || view.latest::<GiftCard>(GiftCard::imported_as(id_hash.as_ref().unwrap_or(&hash)))?.is_some();
-    if is_known {
-        return Ok(StepPlan::Nothing);
+    if let Some(known) = known_card(view, row, &hash, id_hash.as_deref())? {
+        return Ok((Ok(StepPlan::Nothing), differences(&known, row)));
     }
 
     let mut card = GiftCard::new(GiftCardSource::Imported, row.balance.0);
@@ -47,7 +43,47 @@ pub fn plan(api: &ApiState, view: &ReadView, row: &ImportedGiftCard) -> ApiResul
         card.import_hash = id_hash;
     }
 
-    Ok(StepPlan::write(DocumentRequest::create(&card), Done::Created))
+    Ok((Ok(StepPlan::write(DocumentRequest::create(&card), Done::Created)), Vec::new()))
+}
+
+fn known_card(
+    view: &ReadView,
+    row: &ImportedGiftCard,
+    hash: &str,
+    id_hash: Option<&str>,
+) -> ApiResult<Option<StoredGiftCard>> {
+    let exported = row.exported_id.as_deref().and_then(|id| DocumentId::<GiftCard>::parse_prefixed(id).ok());
+    let with_code = view.document_by_code::<GiftCard>(hash)?.map(|document| document.id);
+    let imported = view.latest::<GiftCard>(GiftCard::imported_as(id_hash.unwrap_or(hash)))?.map(|(id, _)| id);
+
+    for id in [exported.map(PrefixedId::uid), with_code, imported].into_iter().flatten() {
+        if let Some(card) = view.gift_card(id)? {
+            return Ok(Some(card));
+        }
+    }
+    Ok(None)
+}
+
+/// Returns a warning for each thing in which a card is not as its row says. Spending is no difference.
+fn differences(known: &StoredGiftCard, row: &ImportedGiftCard) -> Vec<RowIssue> {
+    let StoredGiftCard { card, balance, .. } = known;
+    let given = row.balance.0;
+    let corrected = Money::new(card.amount.minor.saturating_add(card.adjusted_minor), card.amount.currency);
+
+    let mut warnings = Vec::new();
+    if ![card.amount, corrected, *balance].contains(&given) {
+        let first = card.amount;
+        let message = format!(
+            "the file has {given}, but the shop's card began with {first} and keeps {balance}: adjust it if the file \
+             is right"
+        );
+        warnings.push(RowIssue::warning("CARD_BALANCE_DIFFERS", message));
+    }
+    if card.disabled {
+        let message = "the shop has this card, and it stays disabled: check its balance, and enable it";
+        warnings.push(RowIssue::warning("CARD_DISABLED", message));
+    }
+    warnings
 }
 
 /// Lists and exports show the note. The old ending comes first, so that it is never cut off.

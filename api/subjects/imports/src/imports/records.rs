@@ -78,7 +78,7 @@ impl Records {
         } else if let Some(order) = file.catalogue.orders.get(at) {
             past_orders::plan(view, source(file), order)
         } else if let Some(card) = file.catalogue.gift_cards.get(at) {
-            Ok((Ok(gift_cards::plan(&self.api, view, card)?), Vec::new()))
+            gift_cards::plan(&self.api, view, card)
         } else if let Some(review) = file.catalogue.reviews.get(at) {
             Ok((reviews::plan(view, review, &[])?, Vec::new()))
         } else {

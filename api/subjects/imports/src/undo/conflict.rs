@@ -34,9 +34,9 @@ pub struct UndoConflict {
     pub name: Option<String>,
     /// `CHANGED`: it was edited since. `ORDERED`: it has orders. `IN_USE`:
     /// something else needs it. `COUNTED`: its stock was set since. `SOLD`: some of the added units are no
-    /// longer free. `SHIPPED`: the order only loses its tracking number. `OPTED_OUT`: the file has
+    /// longer free, and are taken back later. `SHIPPED`: the order only loses its tracking number. `OPTED_OUT`: the file has
     /// withdrawn a consent to marketing, which stays so. `REFUSED`: see `code`. New goods that stay go off
-    /// sale, unless their prices were changed since.
+    /// sale, unless their prices were changed since. A gift card that stays is disabled, unless it was adjusted since.
     pub reason: ConflictReason,
     /// The fields that keep a later value. Empty if the object stays as a whole.
     pub fields: BTreeSet<String>,

@@ -97,8 +97,9 @@ impl BookedUnits {
     }
 
     /// Whether somebody has set the stock since, so that it no longer contains the job's mistake.
-    pub fn is_superseded(&self) -> bool {
-        self.is_counted || self.imported_units != 0
+    /// `withheld_units` are those that the undos of later imports have yet to take back.
+    pub fn is_superseded(&self, withheld_units: i64) -> bool {
+        self.is_counted || self.imported_units != withheld_units
     }
 }
 
@@ -126,6 +127,10 @@ pub struct Footprint {
 }
 
 impl Footprint {
+    pub fn job_id(&self) -> Uid {
+        Uid(self.job_trace)
+    }
+
     /// Reads the feed up to the view. The first call begins before the job.
     pub fn catch_up(&mut self, view: &ReadView, job: &UndoneJob, pacer: &Pacer) -> ApiResult<()> {
         if self.after == 0 {

@@ -39,7 +39,7 @@ impl UndoneJob {
 
     /// Returns the trace of the writes of all rounds.
     pub fn undo_trace(&self) -> Uid {
-        Uid::hash_of(format!("undo:{}", self.document.id).as_bytes())
+        undo_trace_of(self.document.id)
     }
 
     /// Returns the owner of the parts with the conflicts of the latest round.
@@ -73,6 +73,10 @@ impl UndoneJob {
         };
         request.if_version(if_version)
     }
+}
+
+pub fn undo_trace_of(job: Uid) -> Uid {
+    Uid::hash_of(format!("undo:{job}").as_bytes())
 }
 
 pub fn impossible(reason: &str, detail: &'static str) -> Box<Problem> {

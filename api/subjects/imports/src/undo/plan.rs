@@ -4,28 +4,33 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use agora_actors::{ReadView, Shop, ShopRules, read::EarlierState};
-use agora_api_base::response::problem::{ApiResult, Problem};
+use agora_api_base::{
+    kinds::Import,
+    response::problem::{ApiResult, Problem},
+};
 use agora_domain::{
     AccountId, Command, Document, Money, Sku, SkuId, Uid,
     buyers::{Customer, CustomerAction},
     catalogue::{PriceList, Product, ProductAction, Translation, VariantSale},
-    document::{DocumentBody, DocumentOperation, DocumentRequest, DocumentRules},
+    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, DocumentRules, GUARDS_LEVEL},
     fulfilment::{Shipment, ShipmentRequest},
     id::PrefixedId,
+    payments::GiftCard,
     people::Actor,
     privacy::Erasure,
-    sku::MoveKind,
-    stock::StockRequest,
+    sku::LocationId,
+    stock::{MissingUnits, StockShortfall},
     time::Timestamp,
 };
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::{
     conflict::{ConflictReason, UndoConflict},
-    footprint::{Footprint, ObjectKey, SKU, SKU_PARTS, TouchedObject, UNDO_REASON},
+    footprint::{Footprint, ObjectKey, SKU, SKU_PARTS, TouchedObject},
     merge::{content_of, contents_around, revert},
     obstacles::UndoObstacles,
     price_lists,
+    shortfalls::{booking_back, import_of, up_to_date},
 };
 
 #[derive(Default)]
@@ -83,13 +88,16 @@ pub struct UndoPlanner<'a> {
     rules: Arc<ShopRules>,
     actor: Actor,
     now_ms: i64,
+    /// False while nodes of release 0.9 run, which know no shortfalls.
+    can_withhold: bool,
 }
 
 impl<'a> UndoPlanner<'a> {
     /// The footprint must have caught up with the view.
     pub fn new(shop: &Shop, view: &'a ReadView, footprint: &'a Footprint, actor: Actor) -> ApiResult<Self> {
         let obstacles = UndoObstacles::new(view, footprint);
-        Ok(Self { view, footprint, obstacles, rules: shop.rules()?, actor, now_ms: shop.wall_ms() })
+        let can_withhold = shop.cluster().journal().feature_level() >= GUARDS_LEVEL;
+        Ok(Self { view, footprint, obstacles, rules: shop.rules()?, actor, now_ms: shop.wall_ms(), can_withhold })
     }
 
     pub fn plan(&self, key: ObjectKey) -> ApiResult<UndoStep> {
@@ -147,6 +155,9 @@ impl<'a> UndoPlanner<'a> {
             Some(_) if !object.is_reverted && self.must_be_archived(document)? => {
                 let archive = ProductAction::Archive { paused_variants: Vec::new() };
                 step.write(document, DocumentRequest::perform::<Product>(document.id, &archive));
+            }
+            Some(_) if !object.is_reverted && pays_imported_balance(document)? => {
+                step.write(document, DocumentRequest::patch::<GiftCard>(document.id, &json!({"disabled": true})));
             }
             Some(_) => {}
         }
@@ -298,7 +309,7 @@ impl<'a> UndoPlanner<'a> {
             step.is_removal = true;
             step.commands.push(Command::DiscardSku(sku.id));
         }
-        self.restore_stock(&sku, object, &mut step);
+        self.restore_stock(&sku, object, &mut step)?;
         Ok(step)
     }
 
@@ -326,10 +337,18 @@ impl<'a> UndoPlanner<'a> {
         Ok(())
     }
 
-    /// Books the difference back, so that later sales and receipts stay.
-    fn restore_stock(&self, sku: &Sku, object: &TouchedObject, step: &mut UndoStep) {
+    /// Books the difference back, so that later sales and receipts stay. Units that are not free become a shortfall.
+    fn restore_stock(&self, sku: &Sku, object: &TouchedObject, step: &mut UndoStep) -> ApiResult<()> {
+        let stored = self.view.stored_or(StockShortfall::id_of(sku.id), || StockShortfall::none(sku.id))?;
+        let (mut shortfall, _) = up_to_date(self.view, &stored)?;
+        let import_id = DocumentId::<Import>::from(self.footprint.job_id()).to_string();
+        shortfall.missing.retain(|units| units.import_id != import_id);
+
+        let mut bookings = Vec::new();
+        let mut missing = Vec::new();
         for booked in object.stock.iter().filter(|booked| booked.units != 0) {
-            if booked.is_superseded() && !object.is_created {
+            if booked.is_superseded(self.withheld_for_later_imports(&shortfall, booked.location)?) && !object.is_created
+            {
                 step.reason = Some(ConflictReason::Counted);
                 continue;
             }
@@ -337,18 +356,46 @@ impl<'a> UndoPlanner<'a> {
             let units = booked.units.min(sku.locations().at(booked.location).unreserved().cast_signed());
             if units < booked.units {
                 step.reason = Some(ConflictReason::Sold);
+                missing.push(MissingUnits {
+                    import_id: import_id.clone(),
+                    location_id: booked.location,
+                    quantity: booked.units.unsigned_abs(),
+                    as_of_index: self.view.index(),
+                });
             }
             if units != 0 {
-                step.commands.push(Command::Stock(Box::new(StockRequest::Move {
-                    kind: MoveKind::Adjusted,
-                    location: booked.location,
-                    lines: vec![(sku.id, -units)],
-                    reason: UNDO_REASON.to_owned(),
-                    actor: self.actor.to_string(),
-                })));
+                bookings.push(booking_back(sku.id, booked.location, units, self.actor));
             }
         }
+
+        // The free units are withheld too, so that no order takes them before they are booked back.
+        if !missing.is_empty() && self.can_withhold {
+            shortfall.missing.extend(missing);
+            step.commands.push(stored.replace_with(&shortfall).into());
+        }
+        step.commands.extend(bookings);
+        Ok(())
     }
+
+    fn withheld_for_later_imports(&self, shortfall: &StockShortfall, location: LocationId) -> ApiResult<i64> {
+        let mut withheld = 0;
+        for units in shortfall.missing.iter().filter(|units| units.location_id == location) {
+            if import_of(units)? > self.footprint.job_id() {
+                withheld += units.quantity.cast_signed();
+            }
+        }
+        Ok(withheld)
+    }
+}
+
+/// Whether a gift card can still spend the job's balance, which may be the reason for the undo.
+fn pays_imported_balance(document: &Document) -> ApiResult<bool> {
+    if document.kind != GiftCard::KIND.number {
+        return Ok(false);
+    }
+
+    let card: GiftCard = document.read()?;
+    Ok(!card.disabled && card.adjusted_minor == 0)
 }
 
 fn sku_in(content: &Value) -> Option<SkuId> {

@@ -33,6 +33,7 @@ use super::{
     footprint::{Footprint, ObjectKey},
     job::{JOB_KINDS, UNDO_DAYS, UndoneJob},
     plan::{UndoPlanner, UndoStep},
+    shortfalls,
 };
 use crate::imports::{
     pace::Pace,
@@ -50,11 +51,13 @@ struct UndoRun {
     footprint: Arc<Mutex<Footprint>>,
 }
 
-/// Completes one undo. Returns false if none is running.
+/// Settles what earlier undos have left, and completes one undo. Returns false if none is running.
 ///
 /// # Errors
 /// [`StoppedImport`]
 pub async fn work_on_next(api: &ApiState) -> Result<bool, StoppedImport> {
+    shortfalls::settle_some(api).await?;
+
     let Some(job) = next(&api.shop.read_local()?)? else { return Ok(false) };
     let Some(undo) = job.undo.clone() else { return Ok(false) };
     let writer = ImportWriter {
