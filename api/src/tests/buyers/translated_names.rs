@@ -73,3 +73,44 @@ async fn levels_and_tiers_keep_their_codes_beside_the_translation() {
     let agent = ada.send(in_chinese(get("/api/v2/me/agent"))).await.expect(200);
     assert_eq!(json!([agent["tier"], agent["tier_name"]]), json!(["RESELLER", "分销商"]));
 }
+
+/// craftcms/commerce#1897 and PrestaShop/PrestaShop#7687 (the original names), PrestaShop/PrestaShop#7893 (no options).
+#[tokio::test(flavor = "multi_thread")]
+async fn an_invoice_names_the_goods_as_the_buyer_read_them_and_its_correction_keeps_them() {
+    let bench = Bench::with(Mailbox::config()).await;
+    prepare(&bench, 1_000).await;
+    let seller = json!({"enabled": true, "seller_name": "Tea Ltd", "seller_address": "1 Lane"});
+    bench.write(ask(Method::PUT, "/api/v2/config/invoices").json(&seller).header("if-match", "*")).await.expect(200);
+    let variants = [json!({"code": "CUP", "price": money(900), "on_hand": 9, "options": ["Red"]})];
+    let product = json!({"title": "Cup", "status": "ACTIVE", "options": ["Colour"], "variants": variants});
+    let product = bench.write(post("/api/v2/products", product)).await.expect(201);
+    let name_cup = async |name: &str| {
+        let translation = json!({"name": name, "options": [{"option": "Colour", "value": "Red", "text": "红"}]});
+        let put = ask(Method::PUT, &format!("/api/v2/translations/{}/zh-CN", text(&product["id"])));
+        bench.write(put.json(&translation).header("if-match", "*")).await.expect(200);
+    };
+    name_cup("茶杯").await;
+
+    let (ada, _) = Shopper::customer(&bench, "ada@example.com").await;
+    ada.put(&text(&product["variants"][0]["sku_id"]), 1).await;
+    let checkout = ada.checkout(json!({"address": address(), "payment_provider": "bank_transfer"}));
+    let number = text(&ada.send(in_chinese(checkout)).await.expect(201)["order_no"]);
+    for (step, body) in [("confirm-payment", json!({"provider": "bank_transfer"})), ("ship", json!({}))] {
+        bench.write(post(&format!("/api/v2/orders/{number}/{step}"), body)).await.expect(200);
+    }
+    let papers = format!("/api/v2/invoices?order_no={number}");
+    let invoice = bench.until(&papers, |page| page["data"][0].is_object()).await["data"][0].take();
+    let name = text(&invoice["lines"][0]["name"]);
+    assert!(name.contains("茶杯") && name.contains('红'), "{name}");
+
+    name_cup("马克杯").await;
+    let correction =
+        post(&format!("/api/v2/invoices/{}/correct", text(&invoice["id"])), json!({"billing": {"company": "Ada Ltd"}}));
+    let corrected = bench.write(correction).await;
+    assert!(corrected.status < 300, "{}", corrected.json());
+    let all = bench.send(get(&papers)).await.expect(200)["data"].take();
+    assert_eq!(
+        Vec::from_iter(all.as_array().unwrap().iter().map(|paper| text(&paper["lines"][0]["name"]))),
+        [name.as_str(); 3]
+    );
+}

@@ -162,11 +162,11 @@ impl<'a> InvoiceIssuer<'a> {
         let language = self.view.buyer_language(order)?.unwrap_or(self.languages.own);
         let day_of = |at_ms: i64| self.zone.written(at_ms, DAY_PATTERN);
         let chargebacks = self.chargebacks(order)?;
-        let dated = order.fields().map(|_| self.api.languages().get(language).with_local_days(order.clone()));
+        let printed = self.printed_order(order, language, &papers)?;
         let mut invoicing = OrderInvoicing {
             settings: &self.settings,
             counter: &mut counter,
-            order: dated.as_ref().unwrap_or(order),
+            order: &printed,
             chargebacks: &chargebacks,
             order_number: self.view.short_number(order.id)?,
             seller_country: &self.languages.country,
@@ -199,6 +199,26 @@ impl<'a> InvoiceIssuer<'a> {
         self.requests.extend(creations);
         self.counter = counter;
         Ok(())
+    }
+
+    /// Returns the order in its buyer's words. Goods keep the names that an earlier invoice has given them.
+    fn printed_order(&self, order: &Order, language: ShopLanguage, papers: &[Invoice]) -> ApiResult<Order> {
+        let rules = self.api.shop.rules()?;
+        let translated = self.view.translated_order(order, language, rules.names_in(language))?;
+        let mut printed =
+            self.api.languages().get(language).with_local_days(translated.unwrap_or_else(|| order.clone()));
+
+        let earlier = papers.iter().rfind(|paper| paper.kind == InvoiceType::Invoice && paper.language == language);
+        let Some(earlier) = earlier else { return Ok(printed) };
+
+        let mut lines = printed.lines.to_vec();
+        for line in &mut lines {
+            if let Some(named) = earlier.lines.iter().find(|named| named.line_id > 0 && named.sku_code == line.code) {
+                line.name.clone_from(&named.name);
+            }
+        }
+        printed.lines = lines.into();
+        Ok(printed)
     }
 
     fn is_upgraded(&self) -> bool {
