@@ -6,7 +6,8 @@ use agora_domain::{
     ledger::{LedgerAccount, Leg},
     order::{OfferedCard, PaymentMethod},
     payments::{GiftCard, GiftCardAction, GiftCardSource},
-    shop::MethodObstacle,
+    quota::QuotaUse,
+    shop::{MethodObstacle, PaymentCase},
     transaction::Outcome,
 };
 use serde_json::json;
@@ -20,6 +21,7 @@ use crate::{
         gift_card_money::{adjust, create},
         order_steps::{levels_for, move_order},
         rule_checks::refuse,
+        unpaid::payment_case,
     },
     read::StoredGiftCard,
 };
@@ -68,16 +70,21 @@ async fn issue(checkout: &Checkout<'_>, card: &GiftCard) -> FlowResult<Decided> 
 }
 
 /// Cards and wallets share the daily allowance of those who give money away alone. Owners may exceed it.
-pub(super) async fn take_allowance(
+async fn take_allowance(checkout: &Checkout<'_>, id: Uid, amount: Money, decided: &mut Decided) -> FlowResult<()> {
+    let rules = approvals::rules(checkout)?;
+    let allowance = rules.credit_use(amount, checkout.now_ms).filter(|_| !rules.is_owner());
+    give_away(checkout, id, amount, allowance, decided).await
+}
+
+/// Refuses to give away more than is left of an allowance, if the requester has one.
+pub(super) async fn give_away(
     checkout: &Checkout<'_>,
     id: Uid,
     amount: Money,
+    allowance: Option<QuotaUse>,
     decided: &mut Decided,
 ) -> FlowResult<()> {
-    let rules = approvals::rules(checkout)?;
-    let Some(allowance) = rules.credit_use(amount, checkout.now_ms).filter(|_| !rules.is_owner()) else {
-        return Ok(());
-    };
+    let Some(allowance) = allowance else { return Ok(()) };
 
     approvals::take(checkout, id, allowance, decided).await?.map_err(|_| {
         let detail = format!("{amount} exceeds what you may still give away today: let an owner do it");
@@ -110,6 +117,8 @@ pub(super) async fn pay(checkout: &Checkout<'_>, order: OrderId, id: Uid) -> Flo
         return Err(refuse(checkout, CodedRefusal::from(obstacle)));
     }
 
+    check_rules(checkout, order)?;
+
     let origin = checkout.view()?.origin_of_card(&seen.card)?;
     let is_test = origin.is_some_and(|order| order.is_test());
     let balance = usable_balance(checkout, order, seen.balance)?;
@@ -124,6 +133,24 @@ pub(super) async fn pay(checkout: &Checkout<'_>, order: OrderId, id: Uid) -> Flo
         return Err(Halt::NotNow(Kind::Document, id.0));
     }
     Ok(decided)
+}
+
+/// Refuses a card if a checkout rule rejects this payment method for the order.
+fn check_rules(checkout: &Checkout<'_>, order: OrderId) -> FlowResult<()> {
+    let rules = checkout.applied_rules()?;
+    if rules.conditions.rules.is_empty() {
+        return Ok(());
+    }
+    let view = checkout.view()?;
+    let Some(order) = view.order(order)? else { return Ok(()) };
+
+    let is_visitor = checkout.requester.actor.is_buyer();
+    let broken = view.broken_rules(&rules, &order, is_visitor)?;
+    let case = PaymentCase { broken_rules: &broken, ..payment_case(&rules, &order, is_visitor) };
+    if case.rule_against(PaymentMethod::GiftCard).is_none() {
+        return Ok(());
+    }
+    Err(refuse(checkout, rules.checkout.method_refusal(PaymentMethod::GiftCard, MethodObstacle::CheckoutRule, &case)))
 }
 
 /// Returns as much of a balance as leaves nothing due, or an amount that one of the shop's providers can collect.

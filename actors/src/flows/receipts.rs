@@ -63,14 +63,12 @@ pub(super) async fn record(
     }
 }
 
-/// Staff can record a payment that never came, so the cards that it buys count as given away.
+/// Staff and programs can record a payment that never came, so the cards that it buys count as given away.
 async fn take_sold_cards(checkout: &Checkout<'_>, amount: Option<Money>, decided: &mut Decided) -> FlowResult<()> {
     let Some(order) = gift_card_sales::changed_in(decided).next().cloned() else { return Ok(()) };
-    if !approvals::rules(checkout)?.needs_second_person() {
-        return Ok(());
-    }
 
     let cards_minor = order.payable().minor - order.payable_for_goods().minor;
     let given = Money::new(amount.map_or(cards_minor, |part| part.minor.min(cards_minor)), order.total.currency);
-    gift_cards::take_allowance(checkout, order.id.0, given, decided).await
+    let allowance = approvals::rules(checkout)?.card_sale_use(given, checkout.now_ms);
+    gift_cards::give_away(checkout, order.id.0, given, allowance, decided).await
 }

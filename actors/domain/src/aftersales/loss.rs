@@ -27,6 +27,8 @@ pub struct ShippedOrder {
     pub excess_minor: i64,
     /// The codes of the coupons that the buyer has got back.
     pub coupons_returned: Vec<String>,
+    /// The sum of [`crate::payments::GiftCard::lost_minor`] of the cards that it has sold.
+    pub cards_lost_minor: i64,
 }
 
 #[derive(Debug)]
@@ -225,6 +227,12 @@ impl PurchaseSums {
         let mut paid_minor = shipped.kept_minor();
         let counts = order.lines.iter().zip(order.line_progress()).zip(restocked);
         for (mut units, ((line, progress), restocked)) in lines.into_iter().zip(counts) {
+            // A card is worth the money that the shop has for it, so neither counts.
+            if order.is_paid() && order.replaces().is_none() && order.is_gift_card(units.line_id) {
+                paid_minor = paid_minor.saturating_sub(order.gift_card_value_minor(units.line_id)).max(0);
+                continue;
+            }
+
             let waiting = if order.status().holds_stock() { progress.unshipped } else { 0 };
             let cancelled = line.quantity - progress.shipped - waiting;
             self.has_other_goods |= units.take(cancelled + restocked).quantity > 0;
@@ -233,6 +241,7 @@ impl PurchaseSums {
             let (goods_minor, discount_minor) = (units.worth_minor(), units.worth_minor() - units.due_minor);
             self.amounts.add(&LossAmounts { goods_minor, discount_minor, paid_minor: 0 });
         }
+        self.amounts.add(&LossAmounts { goods_minor: shipped.cards_lost_minor, ..LossAmounts::default() });
         self.add_money(shipped, paid_minor);
     }
 

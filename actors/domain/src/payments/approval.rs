@@ -91,6 +91,14 @@ impl ApprovalRules {
         (amount.minor > 0).then(|| self.daily_use(QuotaKey::Credited, amount, limit, now_ms))
     }
 
+    /// Returns what the gift cards of an order take from that allowance, if the requester records its payment.
+    pub fn card_sale_use(&self, amount: Money, now_ms: i64) -> Option<QuotaUse> {
+        let is_limited_key = self.settings.card_sales_limited && matches!(self.requester.actor, Actor::Key(_));
+        let limit = self.settings.wallet_approval_above_minor.unwrap_or(0);
+        let is_counted = amount.minor > 0 && (is_limited_key || self.needs_second_person());
+        is_counted.then(|| self.daily_use(QuotaKey::Credited, amount, limit, now_ms))
+    }
+
     /// Returns the sum that the requester refunds alone in a day. Programs have no such limit, because they
     /// act for all buyers.
     pub fn daily_refund_limit(&self) -> Option<i64> {

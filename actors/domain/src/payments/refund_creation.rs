@@ -51,6 +51,11 @@ impl Refund {
             let details = json!({"provider": PaymentMethod::Balance});
             return Err(CodedRefusal::new(RefusalCode::PaymentMethodUnavailable, detail, &details));
         }
+        if to == RefundDestination::GiftCard && buyer.is_some_and(|buyer| buyer.erased_at.is_some()) {
+            let detail = "the buyer is erased, so nobody would get the code of a gift card: refund to ORIGINAL";
+            let details = json!({"provider": PaymentMethod::GiftCard});
+            return Err(CodedRefusal::new(RefusalCode::PaymentMethodUnavailable, detail, &details));
+        }
         let refund = Self::planned(RefundCause::Request, order, planned);
         Self::check_expected(expected_amount, refund.amount)?;
         let gifts_kept = gifts_kept(order, planned, restock);

@@ -6,7 +6,8 @@ use serde_json::json;
 
 use crate::{
     document::{
-        AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, NoAction, PAYMENTS_LEVEL, RefusalCode, TERMS_LEVEL,
+        AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, GUARDS_LEVEL, NoAction, PAYMENTS_LEVEL, RefusalCode,
+        TERMS_LEVEL,
     },
     order::{Order, OrderRefund, PaymentMethod},
     people::{AuditTopic, Permission},
@@ -47,6 +48,10 @@ pub struct RefundSettings {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("nullable" = true))]
     pub refunds_daily_limit_minor: Option<i64>,
+    /// Whether the gift cards of an order count against `wallet_approval_above_minor` of the key that
+    /// confirms its cash or transfer. Without that amount, only an owner confirms it.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub card_sales_limited: bool,
 }
 
 impl RefundSettings {
@@ -84,6 +89,7 @@ impl DocumentBody for RefundSettings {
             ("four_eyes", AUDIT_LEVEL),
             ("waived_daily_limit_minor", TERMS_LEVEL),
             ("refunds_daily_limit_minor", TERMS_LEVEL),
+            ("card_sales_limited", GUARDS_LEVEL),
         ],
         personal_data: None,
     };

@@ -229,6 +229,7 @@ pub static PROTECTED: &[ProtectedSettings] = &[
         ("refunds_daily_limit_minor", Number(500_000)),
         ("test_money_blocked", Flag(true)),
         ("wechat_payouts_limited", Flag(true)),
+        ("card_sales_limited", Flag(true)),
     ]),
     ProtectedSettings::of::<AgentSettings>(&[
         ("release_after_returns", Flag(true)),

@@ -559,6 +559,7 @@ export const otherFields = () => ({
   tax_rate_ppm: t('Tax rate'),
   template_id: t('Fee template'),
   test: t('Test payment'),
+  card_sales_limited: t('Programs can’t confirm unlimited gift cards'),
   test_money_blocked: t('Keep test money out of wallets'),
   text: t('Note'),
   threshold: t('Alert threshold'),

@@ -2,6 +2,7 @@
 
 import { send, useList } from '../../lib/api.js';
 import { comma, t } from '../../../browser/lib/i18n.js';
+import { isInUse } from '../../lib/places.js';
 import { may } from '../../lib/session.js';
 import { html, useState } from '../../../browser/lib/ui.js';
 import { Tool } from '../../../browser/components/basic.js';
@@ -74,7 +75,7 @@ export default function CheckoutRules() {
 function Editor({ of, onClose }) {
   const { further } = useShopLanguages();
   const offered = useSetting('/config/checkout')?.payment_methods ?? [];
-  const methods = [...new Set([...offered, ...(of.payment_methods ?? [])])];
+  const methods = [...new Set([...offered, ...(isInUse('GIFT_CARDS') ? ['gift_card'] : []), ...(of.payment_methods ?? [])])];
 
   /** @param {Rule} values */
   const write = ({ reject_if, message, payment_methods, applies_to, status, translations = {} }) => {

@@ -80,6 +80,11 @@ export default function PaymentSettings() {
                   box: true,
                   help: t('Only owners can. Without a daily amount, all wallet credits by other staff need approval.'),
                 })}
+                ${isInUse('GIFT_CARDS') &&
+                  input('card_sales_limited', t('Programs can’t confirm unlimited gift cards'), {
+                    box: true,
+                    help: t('If a program confirms cash or a transfer, the order’s gift cards count as its wallet credits of the day.'),
+                  })}
                 ${input('test_money_blocked', t('Keep test money out of wallets'), {
                   box: true,
                   help: t('A payment with test keys then cannot be refunded to a wallet, where it would buy real goods.'),

@@ -37,6 +37,7 @@ const labels = () => ({
   requests_need_confirmation: t('Back-in-stock requests need a confirmation'),
   opening_stock_needs_permission: t('Only warehouse staff add stock'),
   wechat_payouts_limited: t('WeChat’s usual limit of ¥200 a payout'),
+  card_sales_limited: t('Programs can’t confirm unlimited gift cards'),
   test_money_blocked: t('No test money in wallets'),
   auto_approve_shipped: t('People review refunds without a return'),
   return_window: t('14 days for returns'),

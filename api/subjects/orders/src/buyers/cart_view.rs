@@ -245,8 +245,11 @@ pub fn show_priced<const STATUS: u16>(
     let (mut payment_methods, mut unavailable_payment_methods) = (Vec::new(), Vec::new());
     let mut own_payment_methods = Vec::new();
     let missed_balance = priced.quote.as_ref().and_then(|quote| Some(quote.priced.bill.presale.as_ref()?.missed));
-    let payable_by_gift_cards =
-        priced.quote.as_ref().filter(|_| view.has_gift_cards()).map(|quote| quote.priced.payable_by_cards());
+    let rejects_cards = case.is_some_and(|case| case.rule_against(PaymentMethod::GiftCard).is_some());
+    let payable_by_gift_cards = priced.quote.as_ref().filter(|_| view.has_gift_cards()).map(|quote| {
+        let payable = quote.priced.payable_by_cards();
+        if rejects_cards { Money::new(0, payable.currency) } else { payable }
+    });
     for &method in &rules.checkout.payment_methods {
         if (is_guest && method == PaymentMethod::Balance) || !is_connected(&call.api, view, method)? {
             continue;

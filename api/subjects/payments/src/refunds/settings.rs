@@ -36,4 +36,5 @@ struct RefundSettingsPatch {
     waived_daily_limit_minor: Omittable<Option<Ranged<i64, 0, AMOUNT_MINOR_MAX>>>,
     refunds_daily_limit_minor: Omittable<Option<Ranged<i64, 0, AMOUNT_MINOR_MAX>>>,
     four_eyes: Omittable<bool>,
+    card_sales_limited: Omittable<bool>,
 }

@@ -63,7 +63,9 @@ fn shipped_order(rows: &ReadView, order: Order, rules: Option<&ShopRules>, read:
         excess_minor += rows.content::<Payment>(payment)?.map_or(0, |payment| payment.excess_minor);
     }
     let coupons_returned = returned_coupons(rows, &order)?;
-    Ok(ShippedOrder { order, cases, reversals, excess_minor, coupons_returned })
+    let cards = if order.gift_card_lines().is_empty() { Vec::new() } else { rows.gift_cards_of(order.id)? };
+    let cards_lost_minor = cards.iter().map(|stored| stored.card.lost_minor).sum();
+    Ok(ShippedOrder { order, cases, reversals, excess_minor, coupons_returned, cards_lost_minor })
 }
 
 /// Returns the codes of the coupons that an order has given back.
