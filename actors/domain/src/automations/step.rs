@@ -98,7 +98,7 @@ pub struct AutomationStep {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = TITLE_CHARS_MAX))]
     pub title: Option<String>,
-    /// For a message: plain text. The shop adds a link to the order, and for the buyer an earlier step's coupon.
+    /// For a message: plain text with variables such as `{{order_no}}`. The shop adds a link to the order, and for the buyer an earlier step's coupon.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = TEXT_CHARS_MAX))]
     pub text: Option<String>,

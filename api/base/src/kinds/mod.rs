@@ -61,7 +61,7 @@ pub use self::{
     sku_cost::SkuCost,
     sms_challenge::{SmsChallenge, SmsChallengeAction},
     template::NotificationTemplate,
-    template_text::{LINK_VARIABLE, TemplateText, has_link_variable, scene_variables},
+    template_text::{FIELD_PREFIX, LINK_VARIABLE, ORDER_VARIABLES, TemplateText, has_link_variable, scene_variables},
     webhook::{
         INDEX_MAX, TYPES_MAX, WEBHOOKS_MAX, Webhook, WebhookAction, WebhookChange, WebhookFault, WebhookReplay,
         WebhookStatus,

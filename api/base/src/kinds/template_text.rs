@@ -1,11 +1,16 @@
 //! The syntax of templates, and the variables of each scene. `{{name}}` is the only construct.
 
-use agora_domain::messages::Medium;
+use agora_domain::{ErrorText, check::Check, messages::Medium};
 
 use super::scene::Scene;
 
 /// The variable for the main link, which can contain a token.
 pub const LINK_VARIABLE: &str = "link";
+
+/// The variables of every message about an order.
+pub const ORDER_VARIABLES: [&str; 4] = ["order_no", "order_date", "order_total", "items"];
+/// The start of the variables for an order's own fields, which the texts of automations have.
+pub const FIELD_PREFIX: &str = "fields.";
 
 /// A text that is split at its variables.
 #[derive(Debug, PartialEq, Eq)]
@@ -26,6 +31,44 @@ impl<'a> TemplateText<'a> {
             Some((name.trim_matches(' '), after))
         };
         Some(Self { start, variables: parts.map(split).collect::<Option<_>>()? })
+    }
+
+    /// Parses a text that has only `known` variables, or else notes an error. `has_button` is true for an e-mail.
+    pub fn checked(check: &mut Check, at: &str, text: &'a str, known: &[&str], has_button: bool) -> Option<Self> {
+        let list = known.join(", ");
+        let Some(parsed) = Self::parse(text) else {
+            let message = ErrorText::new("has unclosed braces: write {example} with one of {list}");
+            check.wrong(at, "INVALID", message.with("example", "{{variable}}").with("list", list));
+            return None;
+        };
+        let Some(&(name, _)) = parsed.variables.iter().find(|(name, _)| !known.contains(name)) else {
+            return Some(parsed);
+        };
+
+        let advice = if name == LINK_VARIABLE && has_button { "; each e-mail has its link as a button" } else { "" };
+        let message = ErrorText::new("has the unknown variable {name}: use one of {list}");
+        check.wrong(at, "INVALID", message.with("name", name).with("list", format_args!("{list}{advice}")));
+        None
+    }
+
+    /// Returns the text with the values of its variables. One without a value stays as it is.
+    pub fn filled(&self, value: &dyn Fn(&str) -> Option<String>) -> String {
+        let mut text = self.start.to_owned();
+        for (name, after) in &self.variables {
+            text.push_str(&value(name).unwrap_or_else(|| format!("{{{{{name}}}}}")));
+            text.push_str(after);
+        }
+        text
+    }
+
+    /// Whether a reader's program could make a link that contains `{{code}}`, as of `example.com/{{code}}`.
+    pub fn has_code_in_address(&self) -> bool {
+        const CODE: &str = "{{code}}";
+        let text = self.filled(&|name| (name != "code").then(|| "x".to_owned()));
+
+        let continues_host = |rest: &str| rest.starts_with(|next: char| next.is_alphanumeric() || next == '{');
+        let mut words = text.split(|sign: char| !sign.is_ascii_graphic());
+        words.any(|word| word.contains(CODE) && word.split('.').skip(1).any(continues_host))
     }
 
     /// Whether the link is a word of its own wherever it occurs. Otherwise its token could become
@@ -79,7 +122,7 @@ pub fn scene_variables(scene: Scene) -> Vec<&'static str> {
             (false, &["name", "email"])
         }
     };
-    let of_order = ["order_no", "order_date", "order_total", "items"].into_iter().filter(|_| has_order);
+    let of_order = ORDER_VARIABLES.into_iter().filter(|_| has_order);
     std::iter::once("shop_name").chain(own.iter().copied()).chain(of_order).collect()
 }
 

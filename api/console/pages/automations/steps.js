@@ -1,7 +1,7 @@
 // The editor of an automation's steps.
 
 import { useList } from '../../lib/api.js';
-import { t } from '../../../browser/lib/i18n.js';
+import { comma, t } from '../../../browser/lib/i18n.js';
 import { may } from '../../lib/session.js';
 import { html } from '../../../browser/lib/ui.js';
 import { Icon, Tool } from '../../../browser/components/basic.js';
@@ -17,6 +17,7 @@ import { actions } from './words.js';
 /** @typedef {import('./words.js').Step} Step */
 
 const STEPS_MAX = 12;
+const VARIABLES = ['{{name}}', '{{order_no}}', '{{order_date}}', '{{order_total}}', '{{items}}', '{{shop_name}}', '{{fields.…}}'];
 
 /** @param {{ field: Binder }} props */
 export function StepsCard({ field }) {
@@ -114,7 +115,7 @@ function StepFields({ action, field }) {
     case 'MESSAGE_BUYER':
       return html`
         <${Text} ...${field('title', t('Subject'))} />
-        <${Text} lines=${3} ...${field('text', t('Text'))} help=${t('The order’s number and a link to it are added.')} />
+        <${Text} lines=${3} ...${field('text', t('Text'))} help=${t('A link to the order is added. You can write {variables}.', { variables: VARIABLES.join(comma()) })} />
         ${action === 'MESSAGE_BUYER' && html`<${Translations} field=${field} />`}
       `;
     case 'GIVE_COUPON':

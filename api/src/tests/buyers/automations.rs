@@ -452,7 +452,7 @@ async fn a_new_customer_gets_a_coupon_in_their_language_and_a_guest_none() {
     let bench = &shop.bench;
     let settings = json!({"public_url": "https://shop.example", "language": "en", "further_languages": ["de"]});
     shop.amend("/api/v2/settings", settings).await;
-    let texts = json!({"title": "Thanks", "text": "Welcome", "translations": {"de": {"title": "Danke", "text": "<b>{{link}}"}}});
+    let texts = json!({"title": "Thanks", "text": "Welcome", "translations": {"de": {"title": "Danke", "text": "<b>{{items}}"}}});
     let [to_staff, to_buyer] = ["MESSAGE_STAFF", "MESSAGE_BUYER"].map(|name| merge([action(name), texts.clone()]));
     shop.on("placed", Some("customer.is_new"), &[to_staff, shop.coupon(json!({})).await, to_buyer]).await;
     assert_eq!(shop.obstacles().await, json!(["NO_CHANNEL"]));
@@ -476,8 +476,43 @@ async fn a_new_customer_gets_a_coupon_in_their_language_and_a_guest_none() {
         let mail = bench.send(get(&format!("/api/v2/notifications/{}", text(&sent[0]["id"])))).await.expect(200);
         let html = text(&mail["content"]["html"]);
         assert!(text(&mail["content"]["subject"]).starts_with(subject) && html.contains(words), "{mail}");
-        assert_eq!(html.contains("&lt;b&gt;{{link}}"), to == "buyer", "{html}");
+        assert_eq!(html.contains("&lt;b&gt;1 × "), to == "buyer", "{html}");
     }
+}
+
+/// pretix/pretix#531 and thirtybees/thirtybees#1923 (braces in the subject), wp3sixty/woo-custom-emails#26 (in the text).
+#[tokio::test(flavor = "multi_thread")]
+async fn a_message_has_its_variables_filled_in_once_and_an_unknown_one_is_refused() {
+    let shop = AutomatedShop::start().await;
+    let bench = &shop.bench;
+    shop.amend("/api/v2/settings", json!({"public_url": "https://shop.example", "language": "en"})).await;
+    let channel = json!({"service": "PREVIEW", "medium": "EMAIL", "name": "Mail"});
+    bench.write(post("/api/v2/notification-channels", channel)).await.expect(201);
+    for (key, access) in [("door", "BUYER"), ("risk", "STAFF")] {
+        create(
+            bench,
+            "/api/v2/fields",
+            json!({"on": "order", "key": key, "type": "text", "label": key, "access": access}),
+        )
+        .await;
+    }
+
+    let message = |text: &str| json!({"action": "MESSAGE_BUYER", "title": "For {{ name }}", "text": text});
+    for wrong in ["{{order}}", "{{fields.day}}", "{{fields.risk}}", "{{order_no}", "{{note}}"] {
+        let refusal = bench.write(post(AUTOMATIONS, definition("paid", None, &[message(wrong)]))).await;
+        assert_eq!(refusal.problem(400, "VALIDATION_FAILED")["errors"][0]["pointer"], "/steps/0/text", "{wrong}");
+    }
+    shop.on("paid", None, &[message("Order {{order_no}} goes to {{fields.door}}.")]).await;
+
+    let (customer, _) = Shopper::customer(bench, "ada@example.com").await;
+    customer.put(&shop.tea, 1).await;
+    let checkout = json!({"payment_provider": "mock", "fields": {"door": "door {{items}}"}});
+    let number = text(&customer.check_out(checkout).await.expect(201)["order_no"]);
+    bench.write(post(&format!("/api/v2/orders/{number}/pay"), json!({"provider": "mock"}))).await.expect(200);
+
+    let (_, mail) = super::notified_scenes::newest(bench, "EMAIL", "automation.buyer", 1).await;
+    let sentence = format!("Order {} goes to door {{{{items}}}}.", bench.short_no(&number).await);
+    assert!(mail.contains("For Ada") && mail.contains(&sentence), "{mail}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

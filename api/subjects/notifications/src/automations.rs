@@ -108,9 +108,14 @@ pub fn with_step(
     let step = &taken.step;
 
     (facts.title, facts.note) = step.message_in(language.id.tag());
+    facts.is_of_automation = true;
+
+    let is_to_buyer = message.scene == Scene::AutomationBuyer;
+    if let Some(order) = facts.order.as_mut().filter(|_| is_to_buyer) {
+        order.fields.retain(|entry| entry.is_public);
+    }
 
     // Anybody who knows the code of a guest's coupon can use it.
-    let is_to_buyer = message.scene == Scene::AutomationBuyer;
     for id in earlier.iter().filter_map(|taken| taken.coupon_id).filter(|_| is_to_buyer) {
         if let Some(coupon) = view.content::<Coupon>(id.uid())? {
             let coupon = view.revoked_if_unearned(coupon)?;

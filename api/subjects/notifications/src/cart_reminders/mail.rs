@@ -38,6 +38,7 @@ pub fn variables(
         link: Some(format!("/account?lang={}#cart={token}", language.id.code())),
         title: reminder.title,
         note: reminder.text,
+        is_of_automation: true,
         remarks: goods(view, &cart.read::<Cart>()?, language)?,
         ..Variables::default()
     }))

@@ -85,6 +85,7 @@ pub(super) fn sample(scene: Scene, language: ShopLanguage, shop: &SendingShop) -
         sku: "TEA-001".to_owned(),
         available: Some(3),
         title: text(if scene == Scene::InvoiceIssued { "invoice" } else { "title" }),
+        is_of_automation: false,
         email: "buyer@example.com".to_owned(),
         code: if is_card { "K7QM-4DTX-9HWA-B2VN" } else { "123456" }.to_owned(),
         role: None,

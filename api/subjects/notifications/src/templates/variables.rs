@@ -53,6 +53,8 @@ pub struct Variables {
     pub available: Option<i64>,
     /// The summary of an alert in one line, or the title of an invoice.
     pub title: String,
+    /// Whether `title` and `note` are a merchant's texts, which have variables themselves.
+    pub is_of_automation: bool,
     /// The account's e-mail address; when that changes, the new one.
     pub email: String,
     /// The digits with which a customer signs in.

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use agora_actors::ReadView;
 use agora_api_base::{
-    kinds::{LookColours, NotificationChannel, ShopLook, TemplateText},
+    kinds::{FIELD_PREFIX, LookColours, NotificationChannel, ORDER_VARIABLES, ShopLook, TemplateText},
     response::{price::price_text, problem::ApiResult, time::ShopZone},
     shared::settings::settings_in,
     state::ApiState,
@@ -135,7 +135,7 @@ impl Wording<'_> {
         };
         let value = match name {
             "link" => return self.link().unwrap_or_default(),
-            "note" => return shortened(&plain_lines(&facts.note).join("\n"), VALUE_CHARS_MAX),
+            "note" => return shortened(&plain_lines(&self.own_text(&facts.note)).join("\n"), VALUE_CHARS_MAX),
             "bank_details" => return shortened(&plain_lines(&facts.bank_details).join("\n"), VALUE_CHARS_MAX),
             "shop_name" => Some(self.shop.name.clone()),
             "name" => Some(facts.name.clone()),
@@ -172,7 +172,7 @@ impl Wording<'_> {
             "product" => Some(facts.product.clone()),
             "sku" => Some(facts.sku.clone()),
             "available" => facts.available.map(|units| units.to_string()),
-            "title" => Some(facts.title.clone()),
+            "title" => Some(self.own_text(&facts.title)),
             _ => None,
         };
         shortened(&one_line(&value.unwrap_or_default()), VALUE_CHARS_MAX)
@@ -181,12 +181,26 @@ impl Wording<'_> {
     /// Replaces the variables of a template once, so braces in the values stay as they are.
     pub fn filled(&self, template: &str) -> String {
         let Some(parsed) = TemplateText::parse(template) else { return template.to_owned() };
-        let mut text = parsed.start.to_owned();
-        for (name, after) in parsed.variables {
-            text.push_str(&self.value(name));
-            text.push_str(after);
-        }
-        text
+        parsed.filled(&|name| Some(self.value(name)))
+    }
+
+    /// Returns the title or the note, with its own variables filled if an automation has written it.
+    fn own_text(&self, text: &str) -> String {
+        let Some(parsed) = TemplateText::parse(text).filter(|_| self.facts.is_of_automation) else {
+            return text.to_owned();
+        };
+
+        parsed.filled(&|name| {
+            if let Some(key) = name.strip_prefix(FIELD_PREFIX) {
+                let entry = self.facts.order.iter().flat_map(|order| &order.fields).find(|entry| entry.key == key);
+                return Some(entry.map(|entry| one_line(&entry.text())).unwrap_or_default());
+            }
+            match name {
+                "name" if self.facts.name.is_empty() => Some(self.word("customer").to_owned()),
+                "name" | "shop_name" => Some(self.value(name)),
+                _ => ORDER_VARIABLES.contains(&name).then(|| self.value(name)),
+            }
+        })
     }
 
     /// Fills a template without its lines whose variables are all empty, such as a greeting
