@@ -182,6 +182,9 @@ export const CardFace = ({ card, children }) => html`
     ` : (
       card.expires_at && html`<p class="small">${t('Valid until {time}', { time: lastMinute(card.expires_at) })}</p>`
     )}
+    ${!card.code && card.last_characters && !card.obstacle && html`
+      <p class="small">${t('The code is sent by e-mail. If it doesn’t arrive, ask the shop.')}</p>
+    `}
     <p class="small">${location.host}</p>
     ${card.code && !card.obstacle && html`
       <div class="btn-row">

@@ -20,8 +20,8 @@ use crate::{
     address::Address,
     agents::Agent,
     document::{
-        AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, ListKey, PersonalData, RefusalCode,
-        SELLING_LEVEL, TERMS_LEVEL,
+        AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, GUARDS_LEVEL, ListKey, PersonalData,
+        RefusalCode, SELLING_LEVEL, TERMS_LEVEL,
     },
     fields::{FieldValues, GivenValues},
     id::{AccountId, PrefixedId, Uid, as_text},
@@ -158,6 +158,10 @@ pub struct Customer {
     /// The log index of the latest change of address, which has revoked the tokens of the orders until then.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub revoked_index: Option<u64>,
+    /// The log index at which staff other than an owner have, or may have, chosen the address. They could
+    /// read its mail, so it gets no gift codes until an owner confirms it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub staff_email_index: Option<u64>,
     /// When the latest invitation was or will be sent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub invited_at: Option<Timestamp>,
@@ -221,6 +225,8 @@ pub enum CustomerAction {
         kept: Option<FormerGuest>,
         #[serde(default, skip_serializing_if = "Option::is_none")]
         revoked_index: Option<u64>,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        staff_email_index: Option<u64>,
     },
     /// A change of the address by staff or a program. The reader of the new mailbox can take the account,
     /// so it counts as a reset of the password. The password is removed, because its owner has not proved
@@ -232,7 +238,11 @@ pub enum CustomerAction {
         by_staff: Option<PasswordReset>,
         #[serde(default, skip_serializing_if = "Option::is_none")]
         revoked_index: Option<u64>,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        staff_email_index: Option<u64>,
     },
+    /// An owner confirms the address that staff have chosen.
+    ConfirmEmail,
     Invite {
         at: Timestamp,
     },
@@ -339,6 +349,7 @@ impl Customer {
             new_email: None,
             former_guests: Vec::new(),
             revoked_index: None,
+            staff_email_index: None,
             invited_at: None,
             imported: None,
             accepts_marketing: None,
@@ -645,6 +656,10 @@ impl DocumentBody for Customer {
             ("revoked_index", TERMS_LEVEL),
             ("change_email/revoked_index", TERMS_LEVEL),
             ("set_email/revoked_index", TERMS_LEVEL),
+            ("staff_email_index", GUARDS_LEVEL),
+            ("change_email/staff_email_index", GUARDS_LEVEL),
+            ("set_email/staff_email_index", GUARDS_LEVEL),
+            ("confirm_email", GUARDS_LEVEL),
         ],
         personal_data: Some(&PersonalData {
             owners: "account_id",
@@ -665,6 +680,7 @@ impl DocumentBody for Customer {
         "new_email",
         "former_guests",
         "revoked_index",
+        "staff_email_index",
         "discarded",
     ];
     type Action = CustomerAction;
@@ -729,8 +745,10 @@ impl DocumentBody for Customer {
             }
             CustomerAction::VerifyEmail => self.email_verified = true,
             CustomerAction::RequestEmail { email } => self.new_email = Some(email),
-            CustomerAction::ChangeEmail { kept, revoked_index } => {
+            CustomerAction::ConfirmEmail => self.staff_email_index = None,
+            CustomerAction::ChangeEmail { kept, revoked_index, staff_email_index } => {
                 if let Some(email) = self.new_email.take() {
+                    self.staff_email_index = staff_email_index;
                     self.revoked_index = revoked_index.or(self.revoked_index);
                     self.keep_guest(kept);
                     let code = Some(Registration::Registered.code(&email));
@@ -741,7 +759,8 @@ impl DocumentBody for Customer {
                 let detail = "this guest has the address of a registered customer: change that customer's";
                 return Err(CodedRefusal::new(RefusalCode::InvalidTransition, detail, &json!({})));
             }
-            CustomerAction::SetEmail { email, kept, by_staff, revoked_index } => {
+            CustomerAction::SetEmail { email, kept, by_staff, revoked_index, staff_email_index } => {
+                self.staff_email_index = staff_email_index;
                 self.revoked_index = revoked_index.or(self.revoked_index);
                 let registration = self.registration.unwrap_or(Registration::Registered);
                 self.keep_guest(kept);
@@ -849,7 +868,8 @@ mod tests {
         let mut customer = Customer::with_email(AccountId(Uid(1)), "ada@example.com", "", Some("own".into()));
         for kept in [Some(guest(2, 1)), Some(guest(3, 2)), Some(guest(4, 3)), Some(guest(4, 4)), None] {
             customer.new_email = Some("ada@example.org".into());
-            customer = customer.perform(CustomerAction::ChangeEmail { kept, revoked_index: None }).unwrap().0;
+            let change = CustomerAction::ChangeEmail { kept, revoked_index: None, staff_email_index: None };
+            customer = customer.perform(change).unwrap().0;
         }
         assert_eq!(customer.former_guests, [guest(4, 4), guest(3, 2), guest(2, 1)]);
     }

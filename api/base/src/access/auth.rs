@@ -119,6 +119,8 @@ pub struct Caller {
     pub sees_contacts: bool,
     /// True for staff, and for a customer whose password one of them may know.
     pub may_be_staff: bool,
+    /// True for the token in a link that staff have copied, or in another message than an e-mail.
+    pub hides_gift_codes: bool,
     /// Whether reports show the client only a part of the sales, see `Call::report_scope`.
     pub has_report_scope: bool,
     pub credential: Credential,
@@ -140,6 +142,7 @@ impl Caller {
             guests: GuestAccounts::NONE,
             sees_contacts: true,
             may_be_staff: false,
+            hides_gift_codes: false,
             has_report_scope: false,
             credential: Credential::Permanent,
             key_mark: 0,

@@ -4,6 +4,8 @@
 //! a guest's: anybody can enter a guest's e-mail address. Its status does not matter, because a coupon
 //! can become available again.
 //!
+//! A code that is no coupon may be that of a gift card, which only owners may read.
+//!
 //! Every JSON response and every problem passes through [`mask_result`], so handlers need not know
 //! where a code can appear. Only streams, such as tables and sockets, mask their own contents.
 
@@ -57,6 +59,8 @@ impl JsonPlace {
 pub struct CodeMasks {
     rules: Arc<ShopRules>,
     rows: ReadView,
+    /// Whether the client may read all coupons, so that only unknown codes are hidden.
+    reads_coupons: bool,
     /// The client's name in [`Coupon::printed_by`], if it may read the codes that it has printed.
     printer: Option<String>,
     /// Has the key for the tags of a customer's masks. `None` for staff.
@@ -75,14 +79,17 @@ impl CodeMasks {
         let (rows, rules) = (api.shop.read_local()?, api.shop.rules()?);
         let supervised = rows.approval_rules(&rules, requester)?.supervised_name();
         let may_print = caller.permissions.has(Permission::PromotionsWrite);
+        let reads_coupons = may_print && supervised.is_none();
+
         // The rules learn of a batch only after its codes are in the rows.
-        if (may_print && supervised.is_none())
-            || rows.document_ids::<CouponBatch>(ListKey::ALL, None, false).next().is_none()
-        {
+        let hides_coupons =
+            !reads_coupons && rows.document_ids::<CouponBatch>(ListKey::ALL, None, false).next().is_some();
+        let hides_cards = !requester.is_owner() && rows.has_gift_cards();
+        if !hides_coupons && !hides_cards {
             return Ok(None);
         }
         let tagger = caller.is_buyer().then(|| api.clone());
-        Ok(Some(Self { rules, rows, printer: supervised.filter(|_| may_print), tagger }))
+        Ok(Some(Self { rules, rows, reads_coupons, printer: supervised.filter(|_| may_print), tagger }))
     }
 
     /// Returns the mask of a coupon's code, if it is hidden.
@@ -90,7 +97,7 @@ impl CodeMasks {
     /// # Errors
     /// 500 for storage errors.
     pub fn of_coupon(&self, coupon: &Coupon) -> ApiResult<Option<String>> {
-        if !coupon.is_printed() || (self.printer.is_some() && self.printer == coupon.printed_by) {
+        if self.reads_coupons || !coupon.is_printed() || (self.printer.is_some() && self.printer == coupon.printed_by) {
             return Ok(None);
         }
         let is_usable = match coupon.customer_id {

@@ -7,7 +7,7 @@ use agora_actors::{OrderFilter, ReadView};
 use agora_domain::{
     AccountId, OrderId, Uid,
     buyers::{Customer, CustomerStatus, FORMER_GUESTS_MAX, FormerGuest, Registration},
-    document::{DocumentRequest, TERMS_LEVEL},
+    document::{DocumentRequest, GUARDS_LEVEL, TERMS_LEVEL},
     time::Timestamp,
 };
 
@@ -66,12 +66,16 @@ pub struct GuestMove {
     pub kept: Option<FormerGuest>,
     /// [`Customer::revoked_index`]; `None` if the tokens of the orders stay valid.
     pub revoked_index: Option<u64>,
+    /// [`Customer::staff_email_index`].
+    pub staff_email_index: Option<u64>,
     /// They belong into the transaction of the change.
     pub requests: Vec<DocumentRequest>,
 }
 
 impl GuestMove {
-    pub fn of(view: &ReadView, customer: &Customer, new_email: &str) -> ApiResult<Self> {
+    /// `may_be_staff` is true unless the customer, an owner or a program has certainly chosen `new_email`.
+    pub fn of(view: &ReadView, customer: &Customer, new_email: &str, may_be_staff: bool) -> ApiResult<Self> {
+        let staff_email_index = (may_be_staff && view.state().feature_level >= GUARDS_LEVEL).then(|| view.index());
         let revokes_tokens = customer.email.is_some() && view.state().feature_level >= TERMS_LEVEL;
         let revoked_index = revokes_tokens.then(|| view.index());
         let mut kept = kept_guest(view, customer)?;
@@ -97,11 +101,12 @@ impl GuestMove {
                 continue;
             }
 
-            let adopted = guest.adopted(new_email, revoked_index);
+            let mut adopted = guest.adopted(new_email, revoked_index);
+            adopted.staff_email_index = staff_email_index;
             let moved = if settling == Some(account) { adopted.settled() } else { adopted };
             requests.push(DocumentRequest::put(document.id, &moved).if_version(document.version));
         }
-        Ok(Self { kept, revoked_index, requests })
+        Ok(Self { kept, revoked_index, staff_email_index, requests })
     }
 }
 

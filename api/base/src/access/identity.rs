@@ -113,8 +113,8 @@ async fn of_token(api: &ApiState, token: &str) -> ApiResult<Caller> {
     if let Some(cart) = api.tokens.carts.open(token) {
         return Ok(Caller::buyer(Principal::GuestCart(cart)));
     }
-    if let Some((order, index)) = api.tokens.orders.parts(token) {
-        return admit_holder(&api.shop.read_local()?, OrderId(order), index);
+    if let Some(of_order) = api.tokens.orders.read(token) {
+        return admit_holder(&api.shop.read_local()?, of_order);
     }
     let (id, secret) = key_parts(token).ok_or_else(unknown_key)?;
     let local = read(api, Consistency::Local, None).await?;

@@ -4,9 +4,12 @@
 //! Later orders have plain tokens, so a checkout reads nothing to make one.
 
 use agora_actors::ReadView;
-use agora_domain::{OrderId, buyers::Customer};
+use agora_domain::{OrderId, buyers::Customer, document::GUARDS_LEVEL};
 
-use super::auth::{Caller, Principal, unauthenticated};
+use super::{
+    auth::{Caller, Principal, unauthenticated},
+    tokens::GuestToken,
+};
 use crate::{response::problem::ApiResult, state::ApiState};
 
 fn revoked_index(view: &ReadView, id: OrderId) -> ApiResult<Option<u64>> {
@@ -20,22 +23,35 @@ fn revoked_index(view: &ReadView, id: OrderId) -> ApiResult<Option<u64>> {
 /// # Errors
 /// Storage errors.
 pub fn order_token(api: &ApiState, view: &ReadView, order: OrderId) -> ApiResult<String> {
-    Ok(api.tokens.orders.token_after(order.0, revoked_index(view, order)?))
+    passed_token(api, view, order, false)
+}
+
+/// Returns the token for a link that others than the buyer could read, if `hides_codes`.
+///
+/// # Errors
+/// Storage errors.
+pub fn passed_token(api: &ApiState, view: &ReadView, order: OrderId, hides_codes: bool) -> ApiResult<String> {
+    let hides_codes = hides_codes && view.state().feature_level >= GUARDS_LEVEL;
+    Ok(api.tokens.orders.text(GuestToken { id: order.0, revoked_index: revoked_index(view, order)?, hides_codes }))
 }
 
 /// Returns the holder of an order's present token.
-pub(super) fn order_caller(view: &ReadView, order: OrderId) -> ApiResult<Caller> {
-    Ok(holder(order, revoked_index(view, order)?))
+pub(super) fn order_caller(view: &ReadView, order: OrderId, hides_codes: bool) -> ApiResult<Caller> {
+    Ok(holder(GuestToken { id: order.0, revoked_index: revoked_index(view, order)?, hides_codes }))
 }
 
-/// Returns the holder of a token with this index. A node that lags accepts a token that is newer than its rows.
-pub(super) fn admit_holder(view: &ReadView, order: OrderId, given_index: Option<u64>) -> ApiResult<Caller> {
-    if given_index < revoked_index(view, order)? {
+/// Returns the holder of a token. A node that lags accepts a token that is newer than its rows.
+pub(super) fn admit_holder(view: &ReadView, token: GuestToken) -> ApiResult<Caller> {
+    if token.revoked_index < revoked_index(view, OrderId(token.id))? {
         return Err(unauthenticated("the buyer's e-mail address has changed: request a new link to the order"));
     }
-    Ok(holder(order, given_index))
+    Ok(holder(token))
 }
 
-fn holder(order: OrderId, revoked_index: Option<u64>) -> Caller {
-    Caller { key_mark: revoked_index.unwrap_or(0) as u32, ..Caller::buyer(Principal::GuestOrder(order)) }
+fn holder(token: GuestToken) -> Caller {
+    Caller {
+        key_mark: token.revoked_index.unwrap_or(0) as u32,
+        hides_gift_codes: token.hides_codes,
+        ..Caller::buyer(Principal::GuestOrder(OrderId(token.id)))
+    }
 }

@@ -42,6 +42,7 @@ const API_KEY: u8 = 2;
 const STAFF_SESSION: u8 = 3;
 const CUSTOMER_SESSION: u8 = 4;
 const GUEST_ORDER: u8 = 5;
+const GUEST_ORDER_WITHOUT_CODES: u8 = 6;
 
 /// The expiry and the number of each ticket that this node has accepted.
 struct UsedTickets(Mutex<BTreeSet<(u64, u128)>>);
@@ -109,7 +110,9 @@ fn holder_of(caller: Caller) -> ApiResult<(u8, Uid)> {
         (Credential::StaffSession { id, .. } | Credential::ScopedSession { id, .. }, _) => Ok((STAFF_SESSION, id)),
         (Credential::CustomerSession(id), _) => Ok((CUSTOMER_SESSION, id)),
         (Credential::Permanent, Principal::Shop) => Ok((SHOP_KEY, Uid(caller.key_mark.into()))),
-        (Credential::Permanent, Principal::GuestOrder(order)) => Ok((GUEST_ORDER, order.0)),
+        (Credential::Permanent, Principal::GuestOrder(order)) => {
+            Ok((if caller.hides_gift_codes { GUEST_ORDER_WITHOUT_CODES } else { GUEST_ORDER }, order.0))
+        }
         (Credential::Permanent, _) => Err(Problem::new(Code::Forbidden, "this key or token opens no socket")),
     }
 }
@@ -120,7 +123,8 @@ fn caller_of(api: &ApiState, view: &ReadView, kind: u8, id: Uid) -> ApiResult<Ca
         API_KEY => program_caller(api, id, &view.content::<ApiKey>(id)?.ok_or_else(unknown_key)?),
         STAFF_SESSION => Ok(staff_caller(id, &person_of(view, id)?)),
         CUSTOMER_SESSION => customer_caller(view, id, &person_of(view, id)?),
-        GUEST_ORDER => order_caller(view, OrderId(id)),
+        GUEST_ORDER => order_caller(view, OrderId(id), false),
+        GUEST_ORDER_WITHOUT_CODES => order_caller(view, OrderId(id), true),
         _ => Err(unknown_key()),
     }
 }

@@ -23,6 +23,8 @@ const VERSION: u8 = 1;
 const ACCESS_BYTES: usize = 1 + 16 + 8 + 8;
 const REFRESH_BYTES: usize = 1 + 16 + 8 + 4;
 const BROWSER_BYTES: usize = 16 + 16 + 8;
+/// The last byte of a [`GuestToken`] that hides gift codes.
+const HIDES_CODES: u8 = 1;
 /// 32 characters that people do not confuse, for generated passwords.
 const PASSWORD_ALPHABET: &[u8; 32] = b"23456789abcdefghijkmnpqrstuvwxyz";
 
@@ -50,6 +52,15 @@ pub enum Audience {
     Customers,
 }
 
+#[derive(Clone, Copy)]
+pub(super) struct GuestToken {
+    pub id: Uid,
+    /// The log index at which the tokens that it replaces were revoked.
+    pub revoked_index: Option<u64>,
+    /// See [`super::auth::Caller::hides_gift_codes`].
+    pub hides_codes: bool,
+}
+
 /// Makes the tokens that give a guest access to one cart or one order, whose ids can be guessed.
 pub struct GuestKey {
     prefix: &'static str,
@@ -59,30 +70,30 @@ pub struct GuestKey {
 
 impl GuestKey {
     pub fn token(&self, id: Uid) -> String {
-        self.token_after(id, None)
+        self.text(GuestToken { id, revoked_index: None, hides_codes: false })
     }
 
-    /// Returns a token that replaces those which were revoked at a log index.
-    pub(super) fn token_after(&self, id: Uid, revoked_index: Option<u64>) -> String {
-        let mut bytes = id.0.to_be_bytes().to_vec();
-        bytes.extend(revoked_index.into_iter().flat_map(u64::to_be_bytes));
+    pub(super) fn text(&self, token: GuestToken) -> String {
+        let mut bytes = token.id.0.to_be_bytes().to_vec();
+        bytes.extend(token.revoked_index.into_iter().flat_map(u64::to_be_bytes));
+        bytes.extend(token.hides_codes.then_some(HIDES_CODES));
         format!("{}{}", self.prefix, seal(self.keyring.keys().in_use().derived(self.key), bytes))
     }
 
     /// Returns the id in a token, or `None` for any other text.
     pub fn open(&self, text: &str) -> Option<Uid> {
-        self.parts(text).map(|(id, _)| id)
+        self.read(text).map(|token| token.id)
     }
 
-    /// Returns the arguments of [`Self::token_after`].
-    pub(super) fn parts(&self, text: &str) -> Option<(Uid, Option<u64>)> {
+    pub(super) fn read(&self, text: &str) -> Option<GuestToken> {
         let sealed = text.strip_prefix(self.prefix)?;
         self.keyring.verify(|key| {
             let bytes = open(key.derived(self.key), sealed)?;
             let (id, rest) = bytes.split_first_chunk::<16>()?;
             let id = Uid(u128::from_be_bytes(*id));
-            let revoked_index = <[u8; 8]>::try_from(rest).ok().map(u64::from_be_bytes);
-            key.covers(id.time_ms()).then_some((id, revoked_index))
+            let (index, mark) = rest.as_chunks::<8>();
+            let revoked_index = index.first().copied().map(u64::from_be_bytes);
+            key.covers(id.time_ms()).then_some(GuestToken { id, revoked_index, hides_codes: mark == [HIDES_CODES] })
         })
     }
 }

@@ -119,33 +119,16 @@ impl NotificationTemplate {
         }
         let mut known = scene_variables(self.scene);
         known.extend((is_body && has_link_variable(self.scene, self.medium)).then_some(LINK_VARIABLE));
-        let list = known.join(", ");
-        let Some(parsed) = TemplateText::parse(text) else {
-            check.wrong(
-                at,
-                "INVALID",
-                ErrorText::new("has unclosed braces: write {example} with one of {list}")
-                    .with("example", "{{variable}}")
-                    .with("list", list),
-            );
-            return;
-        };
-        if let Some((name, _)) = parsed.variables.iter().find(|(name, _)| !known.contains(name)) {
-            let is_button = *name == LINK_VARIABLE && self.medium == Medium::Email;
-            let advice = if is_button { "; each e-mail has its link as a button" } else { "" };
-            check.wrong(
-                at,
-                "INVALID",
-                ErrorText::new("has the unknown variable {name}: use one of {list}")
-                    .with("name", name)
-                    .with("list", format_args!("{list}{advice}")),
-            );
-        } else {
+        let has_button = self.medium == Medium::Email;
+        let Some(parsed) = TemplateText::checked(check, at, text, &known, has_button) else { return };
+
+        let around_link = ErrorText::new("must have a space or a line break on each side of {variable}");
+        check.require(parsed.keeps_link_apart(), at, around_link.with("variable", "{{link}}"));
+        if self.scene == Scene::GiftCardIssued {
             check.require(
-                parsed.keeps_link_apart(),
+                !parsed.has_code_in_address(),
                 at,
-                ErrorText::new("must have a space or a line break on each side of {variable}")
-                    .with("variable", "{{link}}"),
+                "must have no web address, because it could receive the code",
             );
         }
     }

@@ -3,8 +3,12 @@
 use agora_actors::{Consistency, ReadView, read::StoredGiftCard};
 use agora_domain::{
     OrderId, Uid,
+    buyers::{Customer, CustomerAction},
+    document::{DocumentRequest, Stored},
     order::GiftCardObstacle,
     payments::{GiftCard, SealedGiftCode},
+    people::Permission,
+    pricing::Coupon,
     time::Timestamp,
 };
 use ring::rand::{SecureRandom, SystemRandom};
@@ -12,7 +16,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    access::{identity::read, tokens::readable_password},
+    access::{auth::Principal, identity::read, tokens::readable_password},
     endpoint::Call,
     request::{check::Check, inputs::FreeText},
     response::{
@@ -22,6 +26,74 @@ use crate::{
     state::ApiState,
     vault::KeyVault,
 };
+
+/// The reason why a code is not sent.
+pub const UNCONFIRMED_ADDRESS: &str =
+    "staff have changed the buyer's e-mail address: an owner must check it, and send the code again";
+
+impl Call {
+    pub fn is_staff_below_owner(&self) -> bool {
+        matches!(self.principal(), Principal::Staff(_)) && !self.requester().is_owner()
+    }
+
+    /// Whether the client may decide who gets the codes of an order: an owner, or a program with `wallets:write`.
+    pub fn may_pass_gift_codes(&self) -> bool {
+        self.may(Permission::WalletsWrite) && !self.is_staff_below_owner()
+    }
+
+    /// Returns the request that confirms the address of an order's buyer, if its codes wait for that.
+    ///
+    /// # Errors
+    /// 409 if the client cannot confirm it.
+    pub fn confirm_address(&self, view: &ReadView, order: Option<OrderId>) -> ApiResult<Option<DocumentRequest>> {
+        let Some(buyer) = unconfirmed_buyer(view, order)? else { return Ok(None) };
+        if !self.may_pass_gift_codes() && !self.is_retry(view)? {
+            return Err(Problem::new(Code::InvalidTransition, UNCONFIRMED_ADDRESS));
+        }
+        Ok(Some(buyer.request(&CustomerAction::ConfirmEmail)))
+    }
+}
+
+/// Returns the buyer of an order, if staff may read the buyer's mail and so have the order's token.
+///
+/// # Errors
+/// Storage errors.
+pub fn unconfirmed_buyer(view: &ReadView, order: Option<OrderId>) -> ApiResult<Option<Stored<Customer>>> {
+    let Some(order) = order.map_or(Ok(None), |id| view.order(id))? else { return Ok(None) };
+    let Some(buyer) = view.stored::<Customer>(order.account.0)? else { return Ok(None) };
+    let Some(index) = buyer.staff_email_index else { return Ok(None) };
+
+    let is_checkout = order.replaces().is_none() && order.adds_to().is_none();
+    let has_typed_address = buyer.is_guest() && !buyer.is_adopted() && is_checkout && order.steps[0].index > index;
+    Ok((!has_typed_address).then_some(buyer))
+}
+
+/// Replaces the codes of cards among the codes of coupons with their endings, because the feed keeps a cart's
+/// contents. Count a buyer's guesses first. Those of other clients have no limit, so only the form of their codes counts.
+///
+/// # Errors
+/// 500 and 503 when the rows cannot be read.
+pub fn hide_card_codes(call: &Call, codes: &mut [String]) -> ApiResult<()> {
+    if codes.is_empty() {
+        return Ok(());
+    }
+
+    let view = call.api.shop.read_local()?;
+    let rules = call.api.shop.rules()?;
+    for code in codes {
+        if rules.pricing.batch(code).is_some() || view.document_by_code::<Coupon>(code)?.is_some() {
+            continue;
+        }
+
+        // A mistyped code gives nearly as much away.
+        let has_form = code.split(['-', ' ']).map(str::len).eq([4; 4]) && view.has_gift_cards();
+        let hash = code_hash(&call.api, code);
+        if has_form || (call.caller.is_buyer() && view.document_by_code::<GiftCard>(&hash)?.is_some()) {
+            *code = format!("****{}", GiftCard::ending_of(code));
+        }
+    }
+    Ok(())
+}
 
 /// Returns [`GiftCard::code_hash`]. It is keyed, because an imported code may be short enough to try them all.
 pub fn code_hash(api: &ApiState, typed: &str) -> String {

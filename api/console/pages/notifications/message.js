@@ -40,9 +40,10 @@ export default function MessagePage({ id }) {
         'order.payment_link',
         'gift_card.issued',
       ].includes(scene) ||
-        one.scenes.includes(scene)),
+        one.scenes.includes(scene === 'order.changed' ? 'order.new' : scene)),
   );
-  const mayResend = may('notifications:write') && status !== 'PENDING' && isCarried;
+  const hasCode = scene === 'gift_card.issued';
+  const mayResend = may('notifications:write') && (!hasCode || may('wallets:write')) && status !== 'PENDING' && isCarried;
   const isRetried = status === 'PENDING' && !!result;
   const to = recipientText(message);
   return html`
@@ -106,7 +107,9 @@ export default function MessagePage({ id }) {
         <${FormDialog}
           title=${t('Send again')}
           note=${
-            customer_id
+            hasCode && customer_id
+              ? t('The code goes to the buyer’s present address. If staff have changed it, check it first: an owner confirms it by sending.')
+              : customer_id
               ? t('A new message goes to the address that the account has now. For a guest, it goes to the address of the order.')
               : t('A new message goes to the same recipient.')
           }

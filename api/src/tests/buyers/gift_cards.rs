@@ -3,6 +3,7 @@
 mod mails;
 mod mixed_orders;
 mod other_subjects;
+mod recipients;
 
 use agora_api_base::response::{schema::merge, time::Time};
 use futures_util::future::join_all;

@@ -2,7 +2,7 @@
 
 use agora_actors::ReadView;
 use agora_api_base::{
-    access::{mail_links, order_tokens::order_token, sms_codes::code_in},
+    access::{mail_links, order_tokens::passed_token, sms_codes::code_in},
     kinds::{Audience, Import, Notification, NotificationChannel, NotificationStatus, OpsProblem, SalesDrop, Scene},
     response::problem::ApiResult,
     state::ApiState,
@@ -16,6 +16,7 @@ use agora_domain::{
     fulfilment::{CarrierCode, Shipment, TrackingNo},
     id::PrefixedId,
     invoices::{Invoice, InvoiceCounter, InvoiceSettings},
+    messages::Medium,
     order::Cause,
     payments::{Reconciliation, Refund, RefundCause, Reversal},
     pricing::Bill,
@@ -72,7 +73,11 @@ pub fn facts(
         facts.link = Some(match &customer {
             None => console(&format!("/orders/{number}")),
             Some(_) if signs_in => format!("/o/{number}?lang={}", language.id.code()),
-            Some(_) => format!("/o/{number}?lang={}#{}", language.id.code(), order_token(api, view, order.id)?),
+            Some(_) => {
+                // Staff choose telephone numbers and gateways, and may know the password that opens an inbox.
+                let token = passed_token(api, view, order.id, message.medium != Medium::Email)?;
+                format!("/o/{number}?lang={}#{token}", language.id.code())
+            }
         });
         facts.has_invoice = mentions_invoice(view, message.scene, order)?;
 

@@ -2,7 +2,10 @@
 
 use agora_actors::ReadView;
 use agora_api_base::{
-    kinds::Notification, response::problem::ApiResult, shared::gift_codes::revealed_code, state::ApiState,
+    kinds::{Notification, Scene},
+    response::problem::ApiResult,
+    shared::gift_codes::{revealed_code, unconfirmed_buyer},
+    state::ApiState,
 };
 use agora_domain::{
     document::DocumentId,
@@ -21,6 +24,11 @@ pub fn announcement(view: &ReadView, card: &GiftCard, draft: Notification) -> Ap
     let is_useless = card.resends == 0 && card.is_expired(draft.send_at.ms());
     let message = Notification { customer_id, order_id: card.order_id, address: card.email.clone(), ..draft };
     Ok((card.can_be_sent() && !is_useless).then_some(message))
+}
+
+/// Whether a message has a code that must not go to the buyer's present address.
+pub fn is_withheld(view: &ReadView, message: &Notification) -> ApiResult<bool> {
+    Ok(message.scene == Scene::GiftCardIssued && unconfirmed_buyer(view, message.order_id)?.is_some())
 }
 
 pub fn variables(

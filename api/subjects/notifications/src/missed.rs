@@ -4,6 +4,7 @@ use agora_actors::ReadView;
 use agora_api_base::{
     kinds::{Audience, Notification, NotificationStatus, Scene},
     response::problem::ApiResult,
+    shared::gift_codes::UNCONFIRMED_ADDRESS,
     state::ApiState,
 };
 use agora_domain::{Uid, id::PrefixedId};
@@ -42,7 +43,8 @@ pub fn is_missed(api: &ApiState, view: &ReadView, id: Uid, message: &Notificatio
         NotificationStatus::Failed | NotificationStatus::DeadLetter => true,
         // The request of a dropped `stock.back` waits again by itself.
         NotificationStatus::Dropped => {
-            matches!(message.result.as_deref(), Some(LATE | OVER_SMS_LIMIT)) && message.scene != Scene::StockBack
+            matches!(message.result.as_deref(), Some(LATE | OVER_SMS_LIMIT | UNCONFIRMED_ADDRESS))
+                && message.scene != Scene::StockBack
         }
         NotificationStatus::Pending | NotificationStatus::Sent => false,
     };

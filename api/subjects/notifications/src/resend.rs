@@ -35,9 +35,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     demands::{NOT_DUE, can_demand, is_needless},
+    gift_cards::is_withheld,
     log::{ALL, NotificationView, shown},
     missed::{READ_MAX, code_of_copy, is_missed, prohibition},
-    recipients::channel_of,
+    recipients::{address_of, channel_of},
 };
 
 pub fn endpoints() -> Vec<Endpoint> {
@@ -97,6 +98,21 @@ fn copy(api: &ApiState, view: &ReadView, id: Uid, original: &Notification) -> Ap
     Ok(Some(copy.create()))
 }
 
+/// Checks that the client may send the code of a gift card again. Programs may repeat it to the same address.
+fn confirm_recipient(call: &Call, view: &ReadView, original: &Notification) -> ApiResult<Option<DocumentRequest>> {
+    if original.scene != Scene::GiftCardIssued {
+        return Ok(None);
+    }
+
+    let present = Notification { address: None, ..original.clone() };
+    let has_moved = original.customer_id.is_some() && address_of(view, &present)? != address_of(view, original)?;
+    if (call.caller.may_be_staff || has_moved) && !call.may(Permission::WalletsWrite) {
+        let detail = "this message has the code of a gift card, so it needs the permission wallets:write: ask an owner";
+        return Err(Problem::new(Code::Forbidden, detail));
+    }
+    call.confirm_address(view, original.order_id)
+}
+
 async fn resend(call: Call, id: DocumentId<Notification>, _: NoBody) -> ApiResult<Created<NotificationView>> {
     let key = call.key_of_content(id.to_string().as_bytes())?;
     let view = call.view(Reading::One).await?;
@@ -116,7 +132,12 @@ async fn resend(call: Call, id: DocumentId<Notification>, _: NoBody) -> ApiResul
         return Err(refused(NOT_DUE));
     }
 
-    let written = call.write_under(key, request).await?;
+    let command = match confirm_recipient(&call, &view, &original)? {
+        Some(confirmation) => Command::Documents(vec![request, confirmation]),
+        None => request.into(),
+    };
+
+    let written = call.write_under(key, command).await?;
     let document = written_document(&written)?;
     let body = shown(&call, &view, document, &document.read()?)?;
     let location = format!("{ALL}/{}", DocumentId::<Notification>::from(document.id));
@@ -142,7 +163,8 @@ async fn resend_failed(call: Call, Valid(given): Valid<FailedNotifications>) -> 
     for &id in ids.iter().rev() {
         let Some(document) = view.document::<Notification>(id.into())? else { continue };
         let message: Notification = document.read()?;
-        if document.updated_ms >= given.since.ms() && is_missed(&call.api, &view, id, &message)? {
+        let is_selected = document.updated_ms >= given.since.ms() && !is_withheld(&view, &message)?;
+        if is_selected && is_missed(&call.api, &view, id, &message)? {
             copies.extend(copy(&call.api, &view, id, &message)?);
         }
     }

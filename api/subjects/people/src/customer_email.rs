@@ -73,12 +73,13 @@ async fn change(mut call: Call, body: Later<Valid<NewCustomerEmail>>) -> ApiResu
     }
     let (by, at) = (call.principal().public_name(), Timestamp::clamped(call.api.shop.wall_ms()));
     let by_staff = matches!(call.principal(), Principal::Staff(_)).then_some(PasswordReset { by, at });
-    let guests = GuestMove::of(&view, &customer, &email)?;
+    let guests = GuestMove::of(&view, &customer, &email, call.is_staff_below_owner())?;
     let mails = Mails::available(&call.api, &view)?;
     // Without e-mail, a guest could get no other token.
     let can_mail = sends_mail(&call.api, &view)?;
     let revoked_index = guests.revoked_index.filter(|_| can_mail || !customer.is_guest());
-    let action = CustomerAction::SetEmail { email: email.clone(), kept: guests.kept, by_staff, revoked_index };
+    let GuestMove { kept, staff_email_index, .. } = guests;
+    let action = CustomerAction::SetEmail { email: email.clone(), kept, by_staff, revoked_index, staff_email_index };
     let mut requests = vec![customer.request(&action)];
     requests.extend(guests.requests);
     if let Some(mails) = mails.as_ref().filter(|_| customer.is_guest()) {

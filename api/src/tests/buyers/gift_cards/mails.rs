@@ -3,7 +3,7 @@
 use super::*;
 
 impl CardShop {
-    async fn with_all_mails() -> Self {
+    pub(super) async fn with_all_mails() -> Self {
         let shop = Self::open().await;
         set_address(&shop.bench).await;
         let channel = json!({"service": "PREVIEW", "medium": "EMAIL", "name": "Mail"});
@@ -32,7 +32,7 @@ impl CardShop {
     }
 
     /// Waits for an e-mail of a scene, and returns its text.
-    async fn mail_of(&self, scene: &str) -> String {
+    pub(super) async fn mail_of(&self, scene: &str) -> String {
         let path = format!("/api/v2/notifications?status=SENT&medium=EMAIL&scene={scene}");
         let page = self.bench.until(&path, |page| page["data"][0].is_object()).await;
         text(&self.read(&format!("notifications/{}", text(&page["data"][0]["id"]))).await["content"]["text"])

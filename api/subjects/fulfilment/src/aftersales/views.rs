@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use agora_actors::ReadView;
 use agora_api_base::{
-    access::{auth::Principal, order_tokens::order_token},
+    access::{auth::Principal, order_tokens::passed_token},
     documents::DocumentView,
     endpoint::Call,
     response::{money::MoneyView, problem::ApiResult},
@@ -93,7 +93,9 @@ impl CaseView {
             commission_paid_out: None,
             commission_unrecoverable: None,
             replacement_order_no: case.replacement_order_id.map(OrderId::number),
-            replacement_order_token: of_guest.map(|order| order_token(&call.api, view, order)).transpose()?,
+            replacement_order_token: of_guest
+                .map(|order| passed_token(&call.api, view, order, call.caller.hides_gift_codes))
+                .transpose()?,
             allowed_actions,
             obstacles,
             document: DocumentView::with(visible(call, case), document, log_index),

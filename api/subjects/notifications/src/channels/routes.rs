@@ -17,7 +17,7 @@ use agora_api_base::{
         problem::{ApiResult, Code, Problem},
         typed::{Created, Json, TypedReply},
     },
-    shared::settings::settings_in,
+    shared::{settings::settings_in, wechat_apps::sign_in_settings},
     state::ApiState,
 };
 use agora_connectors::OutgoingMessage;
@@ -151,6 +151,17 @@ fn check_reader(call: &Call, channel: &NotificationChannel) -> ApiResult<()> {
     Ok(())
 }
 
+/// A code for signing in opens an account with its wallet and its gift cards, and leaves no trace of staff.
+fn check_gateway(call: &Call, channel: &NotificationChannel) -> ApiResult<()> {
+    if !call.is_staff_below_owner() || !channel.carries(Scene::SignInCode) {
+        return Ok(());
+    }
+    if sign_in_settings(&call.api.shop.read_local()?)?.sms_countries.is_empty() {
+        return Ok(());
+    }
+    Err(Problem::new(Code::Forbidden, "buyers sign in by SMS, so only an owner can choose its channel: ask one"))
+}
+
 /// Returns the e-mail address of the oldest active owner.
 fn first_owner(view: &ReadView) -> ApiResult<Option<String>> {
     for document in view.page_of_kind(&Staff::KIND, None, STAFF_READ_MAX)?.items {
@@ -184,6 +195,7 @@ async fn create(
     let level = call.api.shop.cluster().journal().feature_level();
     let channel = new.check(call.api.part::<ChannelClients>(), own_lineage(&call.api)?, level, owner)?;
     check_reader(&call, &channel)?;
+    check_gateway(&call, &channel)?;
     let written = call.write(DocumentRequest::create(&channel)).await.map_err(explain_second_channel)?;
     Ok(show_written(&call, &written)?.at(documents::location::<NotificationChannel>(&written, ALL)?))
 }
@@ -220,6 +232,7 @@ async fn change(
     let key = call.key(&hashed.if_version(expected.fingerprint()).into())?;
     let channel = patch.apply(Check::default(), call.api.part::<ChannelClients>(), channel)?;
     check_reader(&call, &channel)?;
+    check_gateway(&call, &channel)?;
     let put = DocumentRequest::put(document.id, &channel).if_version(expected.choose(document.version));
     let written = call.write_under(key, put).await.map_err(explain_second_channel)?;
     show_written(&call, &written)

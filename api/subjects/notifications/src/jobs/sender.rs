@@ -15,7 +15,7 @@ use agora_actors::{
 use agora_api_base::{
     kinds::{MessageRecipient, Notification, NotificationAction, NotificationChannel, RecipientAction, Scene},
     response::problem::ApiResult,
-    shared::settings::settings_in,
+    shared::{gift_codes::UNCONFIRMED_ADDRESS, settings::settings_in},
     state::ApiState,
 };
 use agora_connectors::{MessageClient, OutgoingMessage, SendFailure};
@@ -36,6 +36,7 @@ use crate::{
     channels::{self, SEND_TIMEOUT, TURN_TIMEOUT},
     demands::{NOT_DUE, can_demand, is_needless},
     facts::facts,
+    gift_cards,
     invoices::attachments,
     missed::{INHERITED, LATE, OUTDATED, OVER_SMS_LIMIT},
     newsletter,
@@ -159,6 +160,9 @@ impl MessageSender {
         let recipient = address_of(view, message)?.unwrap_or_default();
         if recipient.is_empty() && !is_robot(message.medium) {
             return dropped("the recipient has no address");
+        }
+        if gift_cards::is_withheld(view, message)? {
+            return dropped(UNCONFIRMED_ADDRESS);
         }
         let is_advertising = message.scene.is_advertising() && message.medium == Medium::Email;
         if is_advertising && newsletter::has_declined(view, &recipient)? {

@@ -13,6 +13,7 @@ use agora_api_base::{
     response::problem::{ApiResult, Problem},
     shared::{
         billing::BillingBody,
+        gift_codes::hide_card_codes,
         items::{GivenItems, ValuedItems, check_items},
         postal_address::AddressBody,
         purchase_body::{CouponCodes, check_coupon_codes},
@@ -268,7 +269,11 @@ pub async fn check_codes(call: &Call, codes: &mut Vec<String>, present: &[String
     remove_repeats(codes);
 
     let added: Vec<String> = codes.iter().filter(|code| !present.contains(code)).cloned().collect();
-    call.check_guesses(&added).await
+    call.check_guesses(&added).await?;
+
+    hide_card_codes(call, codes)?;
+    remove_repeats(codes);
+    Ok(())
 }
 
 pub fn remove_repeats(codes: &mut Vec<String>) {

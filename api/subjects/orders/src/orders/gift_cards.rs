@@ -8,7 +8,7 @@ use agora_api_base::{
         problem::{ApiResult, Problem},
         typed::Json,
     },
-    shared::gift_codes::{GiftCardBalance, GiftCardCode, card_of_code, revealed_code},
+    shared::gift_codes::{GiftCardBalance, GiftCardCode, card_of_code, revealed_code, unconfirmed_buyer},
 };
 use agora_domain::{Command, OrderId, id::PrefixedId, order::OrderAction, people::Permission};
 use http::Method;
@@ -55,7 +55,10 @@ async fn list(call: Call, order: OrderId) -> ApiResult<Json<OrderGiftCards>> {
     let view = call.view(Reading::One).await?;
     view.order(order)?.ok_or_else(|| Problem::not_found(OrderId::KIND, order.number()))?;
 
-    let sees_codes = !call.caller.may_be_staff && (call.caller.is_buyer() || call.may(Permission::WalletsWrite));
+    let is_own =
+        call.caller.is_buyer() && !call.caller.hides_gift_codes && unconfirmed_buyer(&view, Some(order))?.is_none();
+    let sees_codes = !call.caller.may_be_staff && (is_own || call.may(Permission::WalletsWrite));
+
     let mut data = Vec::new();
     for stored in view.gift_cards_of(order)? {
         let mut shown = GiftCardBalance::of(&call.api, &view, &stored)?;

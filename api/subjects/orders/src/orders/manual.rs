@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use agora_actors::{QuoteOptions, ReadView};
 use agora_api_base::{
-    access::{auth::Access, order_tokens::order_token, tokens::pay_token_is_valid},
+    access::{auth::Access, order_tokens::passed_token, tokens::pay_token_is_valid},
     endpoint::{Call, Endpoint, SentBody, odd_answer},
     request::{
         body::parse,
@@ -245,12 +245,12 @@ async fn order_link(call: Call, id: OrderId) -> ApiResult<Json<LinkToOrder>> {
 fn url_for_staff(call: &Call, view: &ReadView, order: &Order) -> ApiResult<Option<String>> {
     let id = order.id;
     let rights = approval_rules(call, view)?;
-    let may_read_cards = rights.is_owner() || (!call.caller.may_be_staff && call.may(Permission::WalletsWrite));
-    let token = if rights.needs_second_person() || (order.has_gift_cards() && !may_read_cards) {
+    let token = if rights.needs_second_person() || (order.has_gift_cards() && !call.may_pass_gift_codes()) {
         (order.manual_terms().is_some() && pay_token_is_valid(id, call.api.shop.wall_ms()))
             .then(|| call.api.tokens.payers.token(id.0))
     } else {
-        Some(order_token(&call.api, view, id)?)
+        // The order may still be refunded to a card.
+        Some(passed_token(&call.api, view, id, call.is_staff_below_owner())?)
     };
     let may_copy = !has_hidden_code(call, &codes_of(order))?;
 

@@ -154,8 +154,9 @@ async fn change(mut call: Call, JsonBody(link): JsonBody<MailLink>) -> ApiResult
     let (view, customer) = own_link(&call, LinkPurpose::NewAddress, &link.token).await?;
     let new_email = customer.new_email.as_deref().unwrap_or_default();
     check_not_disabled(&view, new_email)?;
-    let guests = GuestMove::of(&view, &customer, new_email)?;
-    let action = CustomerAction::ChangeEmail { kept: guests.kept, revoked_index: guests.revoked_index };
+    let guests = GuestMove::of(&view, &customer, new_email, call.caller.may_be_staff)?;
+    let GuestMove { kept, revoked_index, staff_email_index, .. } = guests;
+    let action = CustomerAction::ChangeEmail { kept, revoked_index, staff_email_index };
     let mut requests = vec![customer.request(&action)];
     requests.extend(guests.requests);
     if let Some(mails) = Mails::available(&call.api, &view)?.filter(|_| customer.email.is_some()) {

@@ -22,7 +22,7 @@ use agora_api_base::{
     shared::gift_codes::{GiftCardBalance, GiftCardCode, card_of_code, new_code, revealed_code},
 };
 use agora_domain::{
-    Document,
+    Command, Document,
     document::{DocumentId, DocumentRequest, ListKey},
     id::PrefixedId,
     money::AMOUNT_MINOR_MAX,
@@ -203,5 +203,16 @@ fn adjustment(given: Checked<GiftCardAdjustment>) -> GiftCardAction {
 }
 
 async fn resend(call: Call, id: DocumentId<GiftCard>, _: JsonBody<Nothing>) -> ApiResult<Json<DocumentView<GiftCard>>> {
-    documents::shown(&call.write(DocumentRequest::perform::<GiftCard>(id.uid(), &GiftCardAction::Resend)).await?)
+    let request = DocumentRequest::perform::<GiftCard>(id.uid(), &GiftCardAction::Resend);
+    let key = call.key(&request.clone().into())?;
+
+    let view = call.view(Reading::One).await?;
+    let order = view.content::<GiftCard>(id.uid())?.and_then(|card| card.order_id);
+    let command = match call.confirm_address(&view, order)? {
+        Some(confirmation) => Command::Documents(vec![request, confirmation]),
+        None => request.into(),
+    };
+    drop(view);
+
+    documents::shown(&call.write_under(key, command).await?)
 }
