@@ -287,7 +287,9 @@ impl Notification {
     /// Returns the permission that shows a message to staff, or `None` for any other message.
     pub fn staff_permission(&self) -> Option<Permission> {
         match self.scene {
-            Scene::OrderNew | Scene::AftersaleRequested | Scene::AutomationStaff => Some(Permission::OrdersRead),
+            Scene::OrderNew | Scene::OrderChanged | Scene::AftersaleRequested | Scene::AutomationStaff => {
+                Some(Permission::OrdersRead)
+            }
             Scene::StockLow => Some(Permission::StockRead),
             Scene::DisputeOpened => Some(Permission::PaymentsRead),
             Scene::WithdrawalRequested => Some(Permission::WithdrawalsApprove),

@@ -1,6 +1,6 @@
 //! The occasions on which the shop sends a message.
 
-use agora_domain::document::{AUDIT_LEVEL, TERMS_LEVEL};
+use agora_domain::document::{AUDIT_LEVEL, GUARDS_LEVEL, TERMS_LEVEL};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -19,6 +19,7 @@ pub(super) const MESSAGE_ADDITIONS: &[(&str, u32)] = &[
     ("scene=automation.buyer", TERMS_LEVEL),
     ("scene=automation.staff", TERMS_LEVEL),
     ("scene=aftersale.requested", TERMS_LEVEL),
+    ("scene=order.changed", GUARDS_LEVEL),
 ];
 
 /// Who receives the messages of a scene.
@@ -127,10 +128,12 @@ pub enum Scene {
     AutomationBuyer,
     #[serde(rename = "automation.staff")]
     AutomationStaff,
+    #[serde(rename = "order.changed")]
+    OrderChanged,
 }
 
 impl Scene {
-    pub const ALL: [Self; 40] = [
+    pub const ALL: [Self; 41] = [
         Self::OrderConfirmed,
         Self::OrderBankDetails,
         Self::OrderReminder,
@@ -171,6 +174,7 @@ impl Scene {
         Self::ReviewRequest,
         Self::AutomationBuyer,
         Self::AutomationStaff,
+        Self::OrderChanged,
     ];
 
     /// Returns the name that the API uses.
@@ -216,6 +220,7 @@ impl Scene {
             Self::ReviewRequest => "review.request",
             Self::AutomationBuyer => "automation.buyer",
             Self::AutomationStaff => "automation.staff",
+            Self::OrderChanged => "order.changed",
         }
     }
 
@@ -225,7 +230,9 @@ impl Scene {
 
     /// Returns the feature level from which messages, channels and templates can have it.
     pub fn level(self) -> u32 {
-        if matches!(
+        if self == Self::OrderChanged {
+            GUARDS_LEVEL
+        } else if matches!(
             self,
             Self::RevocationReceived
                 | Self::RevocationDeclined
@@ -294,6 +301,7 @@ impl Scene {
             | Self::AutomationBuyer
             | Self::AgentReviewed => Audience::Buyer,
             Self::OrderNew
+            | Self::OrderChanged
             | Self::StockLow
             | Self::AftersaleRequested
             | Self::DisputeOpened

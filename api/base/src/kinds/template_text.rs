@@ -95,7 +95,7 @@ pub fn scene_variables(scene: Scene) -> Vec<&'static str> {
         }
         Scene::OrderPaid => (true, &["name", "amount"]),
         Scene::OrderShipped => (true, &["name", "carrier", "tracking_no"]),
-        Scene::OrderCancelled => (true, &["name", "note"]),
+        Scene::OrderCancelled | Scene::OrderChanged => (true, &["name", "note"]),
         Scene::RefundSucceeded => (true, &["name", "amount", "note"]),
         Scene::InvoiceIssued => (true, &["name", "title", "amount"]),
         Scene::AftersaleUpdated => (true, &["name", "case_no", "status", "deadline", "note", "amount"]),

@@ -23,6 +23,7 @@ export function ChannelForm({ service, old, isSpare, onSaved, onClose }) {
   const { name, medium, help, audiences, settings } = messageServices()[service];
   const scenes = scenesByAudience();
   delete scenes.BUYER['order.vat_kept'];
+  delete scenes.STAFF['order.changed'];
   if ((old?.medium ?? medium) !== 'EMAIL') delete scenes.BUYER['invoice.issued'];
   const initial = {
     name: old?.name ?? name,

@@ -29,7 +29,8 @@ export const scenesByAudience = () => ({
     'agent.reviewed': [t('Decision on an application'), t('You approve or reject an applicant as an agent.')],
   },
   STAFF: {
-    'order.new': [t('New order alert'), t('An order is confirmed.')],
+    'order.new': [t('New order alert'), t('An order is confirmed, or its buyer changes it afterwards.')],
+    'order.changed': [t('Changed order alert'), t('A buyer cancels or changes a confirmed order.')],
     'automation.staff': [t('Automation alert'), t('An automation notifies staff.')],
     'stock.low': [t('Low stock alert'), t('A product is running out, or sold out.')],
     'aftersale.requested': [t('After-sales alert'), t('A return, an exchange or a refund is requested.')],
@@ -103,6 +104,7 @@ const REASONS = [
   [/^the order no longer waits|^what it is about/, () => t('It no longer applied when its turn came.')],
   [/^it was created before/, () => t('It was created before the shop was restored from a backup.')],
   [/^it could not be sent within/, () => t('It couldn’t be sent within 24 hours.')],
+  [/^staff have changed the buyer/, () => t('Staff have changed the buyer’s address. An owner must check it, and send the code again.')],
   [/^no active channel/, () => t('No channel in use sends this message.')],
   [/^the recipient (has|is) no/, () => t('The recipient has no valid address or number.')],
   [

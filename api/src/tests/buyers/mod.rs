@@ -1,6 +1,7 @@
 //! Customers, guests and their carts.
 
 mod automations;
+mod buyer_changes;
 mod cart_reminders;
 mod carts;
 mod checkout;

@@ -114,6 +114,9 @@ pub fn facts(
             due.map(|order| Variables { link, amount: order.amount_due(), deadline_ms: deadline_ms(&order), ..facts })
         }
         Scene::OrderPaid | Scene::OrderNew => order.map(|order| Variables { amount: Some(order.payable()), ..facts }),
+        Scene::OrderChanged => order
+            .and(message.detail.as_deref())
+            .map(|change| Variables { note: default_text(language, "changes", change).to_owned(), ..facts }),
         Scene::OrderCompleted | Scene::VatKept => order.map(|_| facts),
         Scene::ReviewRequest => {
             let is_awaited = order.map_or(Ok(false), |order| view.awaits_review(&order, api.shop.wall_ms()))?;

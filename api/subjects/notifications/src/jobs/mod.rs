@@ -1,6 +1,7 @@
 //! The leader's work: `notifier` follows the feed, `occasions` says what an event announces,
 //! `delivery` to whom, and the lanes of `sender` send the result. `held` releases it after a restore.
 
+mod buyer_changes;
 mod delivery;
 mod held;
 mod notifier;

@@ -22,6 +22,7 @@ use agora_domain::{
     time::Timestamp,
 };
 
+use super::buyer_changes;
 use crate::{
     agents::{self, credits::CreditPeriods},
     automations,
@@ -71,14 +72,16 @@ pub(super) fn occasions(
         event_id: Some(event_id(item.index, item.sub)),
         ..Notification::new(scene, Medium::Inbox, lineage, item.time_ms)
     };
-    let mut all = Vec::new();
+    let mut all = Vec::from_iter(buyer_changes::occasion(view, item, &draft)?);
     let message = match &item.fact.change {
         Change::Order(id, event) => {
             let Some(order) = view.order(*id)? else { return Ok(Vec::new()) };
-            return of_order(view, item, event, order, &draft);
+            all.extend(of_order(view, item, event, order, &draft)?);
+            return Ok(all);
         }
         Change::Document(id, event) if event.kind() == Aftersale::KIND.number => {
-            return of_case(*id, event, item.fact.version, &draft);
+            all.extend(of_case(*id, event, item.fact.version, &draft)?);
+            return Ok(all);
         }
         Change::Document(id, event) if event.kind() == OrderRevocation::KIND.number => {
             of_revocation(view, *id, event, &draft, &mut all)?
