@@ -614,6 +614,15 @@ groups:
       summary: "A node cannot rewrite its files"
       description: "Probable cause: Its disk has no room for a copy of the rows. Plain or erased data stays in the old files. Run `agora keys list` for the reason, and enlarge the disk."
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/DiskRewriteFailed'
+  - alert: ProviderWebhookMissing
+    expr: 'max without (instance) (agora_provider_webhook_missing == 1)'
+    for: 0s
+    keep_firing_for: 20s
+    labels: {severity: P3}
+    annotations:
+      summary: "A payment provider cannot notify the shop"
+      description: "Probable cause: Its webhook is missing or disabled, or the shop may not read its disputes. Payments and disputes arrive late. At Stripe, enable a webhook endpoint with the account's callback URL, for the events of payments and disputes. At PayPal, check the account's keys in the console: the error says what to change. The alert ends within half an hour."
+      runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/ProviderWebhookMissing'
   - alert: UnusualAccess
     expr: 'max without (instance) (agora_access_denied_requests{actor!="anyone"} > 30 or agora_access_denied_requests > 200)'
     for: 0s

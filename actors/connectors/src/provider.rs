@@ -14,7 +14,7 @@ use agora_domain::{
         TransferScene,
     },
 };
-use futures_util::future::BoxFuture;
+use futures_util::future::{BoxFuture, TryFutureExt};
 use http::HeaderMap;
 use jiff::civil::Date;
 
@@ -39,8 +39,8 @@ pub trait PaymentProvider: Send + Sync {
     fn query<'a>(&'a self, payment: &'a ProviderPayment, now_ms: i64) -> ProviderCall<'a, PaymentReport>;
 
     /// Queries a payment that the shop still wants, and takes money that the buyer has only approved.
-    fn collect<'a>(&'a self, payment: &'a ProviderPayment, now_ms: i64) -> ProviderCall<'a, PaymentReport> {
-        self.query(payment, now_ms)
+    fn collect<'a>(&'a self, payment: &'a ProviderPayment, now_ms: i64) -> ProviderCall<'a, PaymentAnswer> {
+        Box::pin(self.query(payment, now_ms).map_ok(PaymentAnswer::from))
     }
 
     /// Reports `Paid` if the buyer was faster, and `StillOpen` if the payment cannot be closed yet.
@@ -56,10 +56,10 @@ pub trait PaymentProvider: Send + Sync {
         let call = match step {
             PaymentStep::Create => self.create(payment, now_ms),
             PaymentStep::Query => self.query(payment, now_ms),
-            PaymentStep::Collect => self.collect(payment, now_ms),
+            PaymentStep::Collect => return self.collect(payment, now_ms),
             PaymentStep::Close => self.close(payment, now_ms),
         };
-        Box::pin(async { Ok(PaymentAnswer { report: call.await?, reversals: None }) })
+        Box::pin(call.map_ok(PaymentAnswer::from))
     }
 
     fn refund<'a>(&'a self, refund: &'a ProviderRefund, now_ms: i64) -> ProviderCall<'a, RefundReport>;
@@ -75,6 +75,12 @@ pub trait PaymentProvider: Send + Sync {
     /// of its payment. `None` if the provider cannot list them.
     fn reversals_since(&self, _from_ms: i64) -> ProviderCall<'_, Option<Vec<(String, ReversalReport)>>> {
         Box::pin(ready(Ok(None)))
+    }
+
+    /// Returns the transaction ids of the payments with a dispute that is new since a time, and that
+    /// no daily file shows. It may return others too.
+    fn disputed_since(&self, _from_ms: i64, _now_ms: i64) -> ProviderCall<'_, Vec<String>> {
+        Box::pin(ready(Ok(Vec::new())))
     }
 
     /// Adds the amount to the report of a callback that lacks it, if the provider reveals it.
@@ -119,6 +125,12 @@ pub trait PaymentProvider: Send + Sync {
     /// Tests the keys with calls that move no money.
     fn check_keys(&self, now_ms: i64) -> ProviderCall<'_, ()>;
 
+    /// Returns the reason why the shop does not receive the account's events, after correcting what it
+    /// can. `None` also if each payment names its address for callbacks, or the provider does not tell.
+    fn webhook_fault(&self, _now_ms: i64) -> ProviderCall<'_, Option<String>> {
+        Box::pin(ready(Ok(None)))
+    }
+
     /// Downloads the provider's current keys, after a callback has named one that is unknown.
     fn refresh_keys(&self, _now_ms: i64) -> ProviderCall<'_, ()> {
         Box::pin(async { Ok(()) })
@@ -142,6 +154,12 @@ pub struct PaymentAnswer {
     pub report: PaymentReport,
     /// `None` if they need a call of their own.
     pub reversals: Option<Vec<ReversalReport>>,
+}
+
+impl From<PaymentReport> for PaymentAnswer {
+    fn from(report: PaymentReport) -> Self {
+        Self { report, reversals: None }
+    }
 }
 
 /// The parts of a payment that concern its provider.
@@ -281,6 +299,11 @@ pub struct ProviderUrls {
 }
 
 impl ProviderUrls {
+    /// Webhooks need HTTPS. Without them, the shop relies on its queries.
+    pub(crate) fn allows_webhook(&self) -> bool {
+        self.notify_url.starts_with("https://")
+    }
+
     pub(crate) fn of(&self, path: &str) -> String {
         format!("{}{path}", self.base_url.trim_end_matches('/'))
     }

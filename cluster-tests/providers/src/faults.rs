@@ -49,6 +49,10 @@ pub enum Quirk {
     SlowReports,
     /// The merchant's app at PayPal may read neither disputes nor transactions.
     OnlyPayments,
+    /// The merchant's app at PayPal has the maximum number of webhooks.
+    TooManyWebhooks,
+    /// Stripe has disabled the webhook endpoint, as after days of failures.
+    DisabledWebhook,
 }
 
 /// The result of new refunds.

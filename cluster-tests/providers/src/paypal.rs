@@ -100,10 +100,7 @@ fn route(records: &mut Records, request: &Request) -> Result<Value, Issue> {
         (_, ["v1", "customer" | "reporting", ..]) if records.quirks.contains(&Quirk::OnlyPayments) => {
             Err((403, "NOT_AUTHORIZED"))
         }
-        ("GET", ["v1", "customer", "disputes"]) => {
-            let listed = records.disputes.iter().filter(|dispute| dispute.id == form.get("disputed_transaction_id"));
-            Ok(json!({"items": Vec::from_iter(listed.map(|one| json!({"dispute_id": format!("PP-D-{}", one.id)})))}))
-        }
+        ("GET", ["v1", "customer", "disputes"]) => list_disputes(records, &form),
         ("GET", ["v1", "customer", "disputes", id]) => {
             Ok(dispute_json(records, records.disputes.iter().find(|dispute| id.ends_with(&dispute.id)).ok_or(MISSING)?))
         }
@@ -112,10 +109,17 @@ fn route(records: &mut Records, request: &Request) -> Result<Value, Issue> {
             let listed = records.webhook_url.iter().map(|url| json!({"id": WEBHOOK_ID, "url": url}));
             Ok(json!({"webhooks": Vec::from_iter(listed)}))
         }
+        ("POST", ["v1", "notifications", "webhooks"]) if records.quirks.contains(&Quirk::TooManyWebhooks) => {
+            Err((400, "WEBHOOK_NUMBER_LIMIT_EXCEEDED"))
+        }
         ("POST", ["v1", "notifications", "webhooks"]) => match records.webhook_url.replace(text(&body["url"]).into()) {
             Some(earlier) if body["url"] == earlier => Err((400, "WEBHOOK_URL_ALREADY_EXISTS")),
-            _ => Ok(json!({"id": WEBHOOK_ID})),
+            _ => subscribe(records, &body["event_types"]),
         },
+        ("GET", ["v1", "notifications", "webhooks", WEBHOOK_ID]) => Ok(webhook(records)),
+        ("PATCH", ["v1", "notifications", "webhooks", WEBHOOK_ID]) if body[0]["path"] == "/event_types" => {
+            subscribe(records, &body[0]["value"])
+        }
         ("POST", ["v1", "notifications", "verify-webhook-signature"]) => {
             let sent = request.body().split_once("\"webhook_event\":").and_then(|(_, rest)| rest.strip_suffix('}'));
             let expected = sign(text(&body["transmission_time"]), text(&body["webhook_id"]), sent.unwrap_or_default());
@@ -123,6 +127,40 @@ fn route(records: &mut Records, request: &Request) -> Result<Value, Issue> {
         }
         _ => Err(MISSING),
     }
+}
+
+fn subscribe(records: &mut Records, events: &Value) -> Result<Value, Issue> {
+    let events = events.as_array().ok_or((400, "VALIDATION_ERROR"))?;
+    records.webhook_events = events.iter().map(|event| text(&event["name"]).to_owned()).collect();
+    Ok(webhook(records))
+}
+
+fn webhook(records: &Records) -> Value {
+    let events = Value::from_iter(records.webhook_events.iter().map(|name| json!({"name": name})));
+    json!({"id": WEBHOOK_ID, "url": records.webhook_url, "event_types": events})
+}
+
+fn list_disputes(records: &Records, form: &Form) -> Result<Value, Issue> {
+    let after = form.get("update_time_after");
+    let oldest_s = records.now_s() - 180 * 24 * HOUR_S;
+    let after_s = after.parse().map_or(oldest_s, Timestamp::as_second);
+    if after_s < oldest_s {
+        return Err((400, "INVALID_DATE_RANGE"));
+    }
+
+    let capture = form.0.get("disputed_transaction_id");
+    let is_listed = |one: &&TradeDispute| capture.map_or(changed_s(one) >= after_s, |id| one.id == *id);
+    let listed = records.disputes.iter().filter(is_listed);
+    let listed = Vec::from_iter(listed.map(|one| json!({"dispute_id": format!("PP-D-{}", one.id)})));
+
+    let page: usize = form.get("next_page_token").parse().unwrap_or(0);
+    let next = format!("{}/v1/customer/disputes?update_time_after={after}&next_page_token={}", records.url, page + 1);
+    let links = (listed.len() > (page + 1) * PAGE_MAX).then(|| [json!({"rel": "next", "href": next})]);
+    Ok(json!({"items": listed.chunks(PAGE_MAX).nth(page).unwrap_or_default(), "links": links}))
+}
+
+fn changed_s(dispute: &TradeDispute) -> i64 {
+    dispute.moved.last().map_or(dispute.at_s, |(at_s, _)| *at_s)
 }
 
 fn create(records: &mut Records, body: &Value) -> Result<Value, Issue> {
@@ -262,7 +300,7 @@ fn dispute_json(records: &Records, dispute: &TradeDispute) -> Value {
         "dispute_life_cycle_stage": if dispute.moved.is_empty() { "INQUIRY" } else { "CHARGEBACK" },
         "disputed_transactions": [{"seller_transaction_id": trade.transaction_id}],
         "create_time": time(dispute.at_s),
-        "update_time": time(dispute.moved.last().map_or(dispute.at_s, |(at_s, _)| *at_s)),
+        "update_time": time(changed_s(dispute)),
         "seller_response_due_date": time(dispute.at_s + 240 * HOUR_S),
     });
 

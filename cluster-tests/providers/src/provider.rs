@@ -137,6 +137,22 @@ impl FakeProvider {
         self.records.lock().outage = outage;
     }
 
+    /// Lets only the lists of disputes and refunds fail, with `ErrorPage` or `Silence`.
+    pub fn set_search_outage(&self, outage: Option<Outage>) {
+        self.records.lock().search_outage = outage;
+    }
+
+    /// Sets the webhook as a merchant does in the dashboard. Until then, Stripe's key may not list any.
+    pub fn set_webhook(&self, url: &str, events: &[&str]) {
+        let mut records = self.records.lock();
+        records.webhook_url = Some(url.to_owned());
+        records.webhook_events = events.iter().map(|name| (*name).to_owned()).collect();
+    }
+
+    pub fn webhook_events(&self) -> Vec<String> {
+        self.records.lock().webhook_events.clone()
+    }
+
     pub fn add_quirk(&self, quirk: Quirk) {
         self.records.lock().quirks.push(quirk);
     }
@@ -369,7 +385,9 @@ fn respond(brand: Brand, records: &mut Records, request: &Request) -> Option<Res
     }
     records.requests += 1;
     let error_page = response(502, "text/html", "<html><h1>502 Bad Gateway</h1></html>");
-    match records.outage {
+    let is_reversal = |part| matches!(part, "disputes" | "refunds");
+    let is_search = request.method() == "GET" && request.uri().path().split('/').any(is_reversal);
+    match records.outage.or(records.search_outage.filter(|_| is_search)) {
         Some(Outage::Silence) => None,
         Some(Outage::ErrorPage) => Some(error_page),
         Some(Outage::LostResponse) => {

@@ -103,10 +103,13 @@ impl Movement<'_> {
 #[derive(Default)]
 pub struct Records {
     pub url: String,
-    /// The address that the merchant has registered at PayPal.
+    /// The address that the merchant has registered at PayPal or Stripe.
     pub webhook_url: Option<String>,
+    pub webhook_events: Vec<String>,
     pub clock_offset_ms: i64,
     pub outage: Option<Outage>,
+    /// It affects only the requests that read disputes or refunds.
+    pub search_outage: Option<Outage>,
     pub quirks: Vec<Quirk>,
     pub refund_mode: RefundMode,
     pub requests: u64,

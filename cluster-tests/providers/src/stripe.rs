@@ -5,7 +5,7 @@ use ring::hmac;
 use serde_json::{Value, json};
 
 use crate::{
-    faults::{Forgery, Outage, RefundMode, claimed_time_s},
+    faults::{Forgery, Outage, Quirk, RefundMode, claimed_time_s},
     keys::hex,
     protocol::{Callback, Form, Protocol, Request, Response, header, response},
     records::{DASHBOARD, Movement, Records, Trade, TradeDispute, TradeRefund, TradeStatus, local_time, major},
@@ -178,6 +178,13 @@ fn route(records: &mut Records, request: &Request) -> Outcome {
             request,
             records.disputes.iter().rev().map(|dispute| dispute_json(records, dispute)).filter(is_listed),
         )),
+        ("GET", ["webhook_endpoints"]) => {
+            let url = records.webhook_url.as_ref().ok_or((403, "more_permissions_required"))?;
+            let status = if records.quirks.contains(&Quirk::DisabledWebhook) { "disabled" } else { "enabled" };
+            let endpoint =
+                json!({"id": "we_1", "url": url, "status": status, "enabled_events": records.webhook_events});
+            Ok(page(request, [endpoint].into_iter()))
+        }
         ("GET", ["balance_transactions"]) => {
             let period =
                 form.get("created[gte]").parse().unwrap_or(0)..form.get("created[lt]").parse().unwrap_or(i64::MAX);

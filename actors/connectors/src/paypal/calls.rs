@@ -22,15 +22,21 @@ use super::{
 use crate::{
     callback::{CallbackRefusal, ProviderNotice},
     exchange::unexpected_response,
-    provider::{DayFile, PaymentProvider, ProviderCall, ProviderError, ProviderPayment, ProviderRefund, ProviderUrls},
+    provider::{
+        DayFile, PaymentAnswer, PaymentProvider, ProviderCall, ProviderError, ProviderPayment, ProviderRefund,
+        ProviderUrls,
+    },
 };
 
 const ORDERS: &str = "/v2/checkout/orders";
 const CAPTURES: &str = "/v2/payments/captures";
 const DISPUTES: &str = "/v1/customer/disputes";
-/// Maximum number of requests for the transactions of a day, with up to 500 each.
+const DISPUTES_FEATURE: &str = "Customer disputes";
+/// Maximum number of pages read of one list, with up to 500 transactions or 50 disputes each.
 const PAGES_MAX: usize = 500;
 const DAY_S: i64 = 86_400;
+/// Maximum age of the changes of disputes that are requested, in milliseconds. PayPal allows 180 days.
+const CHANGE_AGE_MS_MAX: i64 = 179 * DAY_S * 1000;
 /// Time after the expiry of a payment in which its capture may still be running, in milliseconds.
 const CAPTURE_MS_MAX: i64 = 2 * 60_000;
 
@@ -62,19 +68,66 @@ impl Paypal {
         found.map(|found| checked_refund(found, refund)).transpose()
     }
 
-    /// PayPal sends events only to HTTPS. Without them, the shop relies on its queries.
+    /// A list has only summaries, which lack the outcome and the transaction.
+    async fn disputes_in(&self, list: &Value) -> Result<Vec<Value>, ProviderError> {
+        let mut disputes = Vec::new();
+        for summary in items(&list["items"]).iter().rev() {
+            disputes.push(self.gateway.get(&format!("{DISPUTES}/{}", text(&summary["dispute_id"]))).await??);
+        }
+        Ok(disputes)
+    }
+
     async fn subscribe(&self, now_ms: i64) -> Result<(), ProviderError> {
-        if self.gateway.urls.notify_url.starts_with("https://") {
+        if self.gateway.urls.allows_webhook() {
             self.webhook.id(&self.gateway, now_ms).await?;
         }
         Ok(())
+    }
+
+    /// Returns the advice for the merchant if the app may not read `path`.
+    async fn missing_feature(&self, feature: &str, path: &str) -> Result<Option<String>, ProviderError> {
+        let is_forbidden = self.gateway.get(path).await?.is_err_and(|declined| declined.code == FORBIDDEN);
+        Ok(is_forbidden.then(|| {
+            format!("turn on {feature} in the features of the app at PayPal; it can take nine hours to take effect")
+        }))
+    }
+
+    async fn capture_approved(&self, payment: &ProviderPayment, now_ms: i64) -> Result<PaymentAnswer, ProviderError> {
+        let order = self.order(payment).await?;
+        if order["status"] != "APPROVED" {
+            return order_report(&order).map(PaymentAnswer::from).ok_or_else(unexpected_response);
+        }
+        if money(&order["purchase_units"][0]["amount"]) != Some(payment.amount) {
+            return Ok(PaymentReport::Failed { reason: "the buyer has approved another amount".into() }.into());
+        }
+
+        let path = format!("{ORDERS}/{}/capture", text(&order["id"]));
+        let request_id = format!("{}-capture", payment.pay_no);
+        let declined = match self.gateway.post(&path, Some(&request_id), "{}".into()).await? {
+            Ok(captured) => {
+                let report = order_report(&captured).ok_or_else(unexpected_response)?;
+                // Nobody can have disputed or refunded a capture that this call has made.
+                return Ok(PaymentAnswer { report, reversals: Some(Vec::new()) });
+            }
+            Err(declined) => declined,
+        };
+
+        let is_temporary = matches!(
+            declined.code.as_str(),
+            "ORDER_NOT_APPROVED" | "ORDER_COMPLETION_IN_PROGRESS" | "ORDER_ALREADY_CAPTURED"
+        );
+        match self.query(payment, now_ms).await? {
+            PaymentReport::StillOpen if is_temporary => Err(declined.into()),
+            PaymentReport::StillOpen => Ok(declined.failed_payment().into()),
+            of_earlier_call => Ok(of_earlier_call.into()),
+        }
     }
 }
 
 impl PaymentProvider for Paypal {
     fn create<'a>(&'a self, payment: &'a ProviderPayment, now_ms: i64) -> ProviderCall<'a, PaymentReport> {
         Box::pin(async move {
-            // The buyer can pay without a webhook, and the check of the keys reports its problem.
+            // The buyer can pay without a webhook, and `webhook_fault` reports its problem.
             let hour = now_ms / 3_600_000;
             if self.checked_hour.swap(hour, Ordering::Relaxed) != hour {
                 let _ = self.subscribe(now_ms).await;
@@ -112,33 +165,8 @@ impl PaymentProvider for Paypal {
         })
     }
 
-    fn collect<'a>(&'a self, payment: &'a ProviderPayment, now_ms: i64) -> ProviderCall<'a, PaymentReport> {
-        Box::pin(async move {
-            let order = self.order(payment).await?;
-            if order["status"] != "APPROVED" {
-                return order_report(&order).ok_or_else(unexpected_response);
-            }
-            if money(&order["purchase_units"][0]["amount"]) != Some(payment.amount) {
-                return Ok(PaymentReport::Failed { reason: "the buyer has approved another amount".into() });
-            }
-
-            let path = format!("{ORDERS}/{}/capture", text(&order["id"]));
-            let request_id = format!("{}-capture", payment.pay_no);
-            let declined = match self.gateway.post(&path, Some(&request_id), "{}".into()).await? {
-                Ok(captured) => return order_report(&captured).ok_or_else(unexpected_response),
-                Err(declined) => declined,
-            };
-
-            let is_temporary = matches!(
-                declined.code.as_str(),
-                "ORDER_NOT_APPROVED" | "ORDER_COMPLETION_IN_PROGRESS" | "ORDER_ALREADY_CAPTURED"
-            );
-            match self.query(payment, now_ms).await? {
-                PaymentReport::StillOpen if is_temporary => Err(declined.into()),
-                PaymentReport::StillOpen => Ok(declined.failed_payment()),
-                of_earlier_call => Ok(of_earlier_call),
-            }
-        })
+    fn collect<'a>(&'a self, payment: &'a ProviderPayment, now_ms: i64) -> ProviderCall<'a, PaymentAnswer> {
+        Box::pin(self.capture_approved(payment, now_ms))
     }
 
     fn close<'a>(&'a self, payment: &'a ProviderPayment, now_ms: i64) -> ProviderCall<'a, PaymentReport> {
@@ -179,14 +207,32 @@ impl PaymentProvider for Paypal {
             // An app without access to disputes must still capture payments.
             let path = format!("{DISPUTES}?disputed_transaction_id={capture}");
             let listed = self.gateway.get_unless(FORBIDDEN, &path).await?;
-            let mut disputes = Vec::new();
-            for summary in items(&listed["items"]).iter().rev() {
-                disputes.push(self.gateway.get(&format!("{DISPUTES}/{}", text(&summary["dispute_id"]))).await??);
-            }
+            let disputes = self.disputes_in(&listed).await?;
 
             // Read last, so that it has the refund that has ended a dispute.
             let order = self.order(payment).await?;
             reversal_reports(payment.amount, transfers(&order, "refunds"), &disputes).ok_or_else(unexpected_response)
+        })
+    }
+
+    fn disputed_since(&self, from_ms: i64, now_ms: i64) -> ProviderCall<'_, Vec<String>> {
+        Box::pin(async move {
+            let from = Timestamp::from_millisecond(from_ms.max(now_ms - CHANGE_AGE_MS_MAX)).unwrap_or_default();
+            let mut query = format!("update_time_after={from:.3}&page_size=50");
+            let mut captures = Vec::new();
+
+            for _ in 0..PAGES_MAX {
+                // `webhook_fault` reports an app without access to disputes.
+                let page = self.gateway.get_unless(FORBIDDEN, &format!("{DISPUTES}?{query}")).await?;
+                let disputes = self.disputes_in(&page).await?;
+                let disputed = disputes.iter().flat_map(|dispute| items(&dispute["disputed_transactions"]));
+                captures.extend(disputed.filter_map(|one| one["seller_transaction_id"].as_str()).map(str::to_owned));
+
+                // The link's host is not used, so that the token goes nowhere else.
+                let Some(next) = link(&page, "next") else { return Ok(captures) };
+                next.split_once('?').ok_or_else(unexpected_response)?.1.clone_into(&mut query);
+            }
+            Err(ProviderError::Refused(format!("the disputes have more than {PAGES_MAX} pages")))
         })
     }
 
@@ -253,12 +299,27 @@ impl PaymentProvider for Paypal {
 
             let yesterday_s = now_ms / 1000 - DAY_S;
             let search = search_path(yesterday_s, yesterday_s + 1, 1);
-            for (feature, path) in [("Customer disputes", DISPUTES), ("Transaction search", search.as_str())] {
-                if self.gateway.get(path).await?.is_err_and(|declined| declined.code == FORBIDDEN) {
-                    return Err(ProviderError::Keys(format!("turn on {feature} in the features of the app at PayPal")));
+            for (feature, path) in [(DISPUTES_FEATURE, DISPUTES), ("Transaction search", search.as_str())] {
+                if let Some(advice) = self.missing_feature(feature, path).await? {
+                    return Err(ProviderError::Keys(advice));
                 }
             }
             Ok(())
+        })
+    }
+
+    fn webhook_fault(&self, now_ms: i64) -> ProviderCall<'_, Option<String>> {
+        Box::pin(async move {
+            if !self.gateway.urls.allows_webhook() {
+                return Ok(None);
+            }
+
+            match self.webhook.complete(&self.gateway, now_ms).await {
+                // The event of a dispute is accepted only when the dispute can be read.
+                Ok(()) => self.missing_feature(DISPUTES_FEATURE, DISPUTES).await,
+                Err(ProviderError::Refused(reason)) => Ok(Some(reason)),
+                Err(error) => Err(error),
+            }
         })
     }
 }

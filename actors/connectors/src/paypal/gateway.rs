@@ -77,6 +77,10 @@ impl PaypalGateway {
         self.call(request).await
     }
 
+    pub async fn patch(&self, path: &str, json: String) -> Exchanged<Value> {
+        self.call(self.client.patch(self.urls.of(path)).header(CONTENT_TYPE, "application/json").body(json)).await
+    }
+
     /// A token has the rights that the app had when it was issued.
     pub async fn forget_token(&self) {
         *self.token.lock().await = None;

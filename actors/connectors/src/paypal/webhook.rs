@@ -1,13 +1,15 @@
 //! The shop's webhook at PayPal. The shop creates it, and lets PayPal verify each event, so that it never
 //! downloads a certificate from an address that the sender names.
 
+use std::collections::BTreeSet;
+
 use agora_domain::json_reader::from_json;
 use http::HeaderMap;
 use serde_json::{Value, json};
 
 use super::{
     gateway::PaypalGateway,
-    messages::{items, notice, time_ms},
+    messages::{items, notice, text, time_ms},
 };
 use crate::{
     callback::{CallbackRefusal, ProviderNotice, required_header},
@@ -16,10 +18,11 @@ use crate::{
 };
 
 const WEBHOOKS: &str = "/v1/notifications/webhooks";
-const EVENTS: [&str; 9] = [
+const EVENTS: [&str; 10] = [
     "CHECKOUT.ORDER.APPROVED",
     "PAYMENT.CAPTURE.COMPLETED",
     "PAYMENT.CAPTURE.PENDING",
+    "PAYMENT.CAPTURE.DECLINED",
     "PAYMENT.CAPTURE.DENIED",
     "PAYMENT.CAPTURE.REFUNDED",
     "PAYMENT.CAPTURE.REVERSED",
@@ -79,6 +82,22 @@ impl PaypalWebhook {
         };
         *known = Some((now_ms, id.clone()));
         id
+    }
+
+    /// Creates the webhook, or adds the events that it lacks. It keeps those that the merchant has added.
+    pub async fn complete(&self, gateway: &PaypalGateway, now_ms: i64) -> Result<(), ProviderError> {
+        let path = format!("{WEBHOOKS}/{}", self.id(gateway, now_ms).await?);
+        let webhook = gateway.get(&path).await??;
+        let mut names = BTreeSet::from_iter(items(&webhook["event_types"]).iter().map(|event| text(&event["name"])));
+        if names.contains("*") || EVENTS.iter().all(|name| names.contains(name)) {
+            return Ok(());
+        }
+
+        names.extend(EVENTS);
+        let events = Value::from_iter(names.into_iter().map(|name| json!({"name": name})));
+        let patch = json!([{"op": "replace", "path": "/event_types", "value": events}]);
+        let refused = |declined| ProviderError::Refused(format!("PayPal adds no events to the webhook: {declined}"));
+        gateway.patch(&path, patch.to_string()).await?.map(drop).map_err(refused)
     }
 
     pub async fn read(

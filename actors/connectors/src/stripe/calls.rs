@@ -8,7 +8,7 @@
 //! (docs.stripe.com/error-low-level). Such a payment has failed, because the buyer got no way to pay
 //! it. The result of such a refund is unknown.
 
-use agora_domain::payments::{PayerAction, PaymentReport, PaymentScene, RefundReport, ReversalReport};
+use agora_domain::payments::{PayerAction, PaymentReport, PaymentScene, RefundReport, ReversalReport, ReversalStatus};
 use http::{HeaderMap, StatusCode, header::CONTENT_TYPE};
 use jiff::{civil::Date, tz::Offset};
 use reqwest::{Client, RequestBuilder};
@@ -38,6 +38,9 @@ const INTENTS: &str = "/v1/payment_intents";
 const SESSIONS: &str = "/v1/checkout/sessions";
 const REFUNDS: &str = "/v1/refunds";
 const DISPUTES: &str = "/v1/disputes";
+const ENDPOINTS: &str = "/v1/webhook_endpoints";
+/// Without these, the shop learns late of every payment or dispute.
+const NEEDED_EVENTS: [&str; 2] = ["payment_intent.succeeded", "charge.dispute.created"];
 const UNSETTLED_ADVICE: &str = "Stripe had a fault and may still pay this refund; retry it when the fault is over";
 
 pub struct Stripe {
@@ -304,6 +307,20 @@ impl PaymentProvider for Stripe {
         })
     }
 
+    fn disputed_since(&self, from_ms: i64, _: i64) -> ProviderCall<'_, Vec<String>> {
+        Box::pin(async move {
+            let listed = match self.list_reversals(&[DISPUTES], ("created[gte]", &(from_ms / 1000).to_string())).await {
+                // A restricted key without access to disputes must still compare its days.
+                Err(ProviderError::Keys(_)) => Vec::new(),
+                listed => listed?,
+            };
+
+            // The others have moved money, so the daily file has them.
+            let inquiries = listed.into_iter().filter(|(_, report)| report.status == ReversalStatus::Inquiry);
+            Ok(inquiries.map(|(intent, _)| intent).collect())
+        })
+    }
+
     fn pay_no_of<'a>(&'a self, transaction_id: &'a str) -> ProviderCall<'a, Option<String>> {
         Box::pin(async move {
             let intent: Value = self.get(&format!("{INTENTS}/{transaction_id}"), &[]).await?;
@@ -348,6 +365,32 @@ impl PaymentProvider for Stripe {
                 }
             }
             Ok(())
+        })
+    }
+
+    fn webhook_fault(&self, _: i64) -> ProviderCall<'_, Option<String>> {
+        Box::pin(async move {
+            if !self.urls.allows_webhook() {
+                return Ok(None);
+            }
+
+            let url = self.urls.notify_url.as_str();
+            let mut events = Vec::new();
+            let visit = |endpoint: &Value| {
+                if endpoint["url"] == url && endpoint["status"] == "enabled" {
+                    events.extend_from_slice(endpoint["enabled_events"].as_array()?);
+                }
+                Some(())
+            };
+            match self.list(ENDPOINTS, &[], visit).await {
+                // A restricted key need not have access to the endpoints.
+                Err(ProviderError::Keys(_)) => return Ok(None),
+                listed => listed?,
+            }
+
+            let is_sent = |name: &str| events.iter().any(|event| *event == name || *event == "*");
+            let missing = NEEDED_EVENTS.into_iter().find(|name| !is_sent(name));
+            Ok(missing.map(|name| format!("no enabled webhook endpoint at Stripe sends {name} to {url}")))
         })
     }
 }

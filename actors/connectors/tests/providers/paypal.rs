@@ -8,7 +8,11 @@ use agora_domain::{
 use agora_fake_providers::{Brand, Forgery, Quirk};
 use jiff::civil::date;
 
-use crate::setup::{DAY_MS, NOW_MS, Setup, fen, paid_amount, refund};
+use crate::setup::{DAY_MS, NOTIFY_URL, NOW_MS, Setup, fen, paid_amount, refund};
+
+async fn collect(setup: &Setup, payment: &ProviderPayment, now_ms: i64) -> Result<PaymentReport, ProviderError> {
+    Ok(setup.provider.collect(payment, now_ms).await?.report)
+}
 
 /// umbraco/Umbraco.Commerce.Issues#395: a capture without a response was shown as a failure.
 #[tokio::test]
@@ -19,19 +23,19 @@ async fn only_collecting_captures_and_lost_responses_move_money_once() {
     assert!(provider.create(&setup.payment(), NOW_MS).await.is_err());
     fake.remove_quirk(Quirk::LosesResponsesToWrites);
     let mut payment = setup.open(setup.payment()).await;
-    assert_eq!(provider.collect(&payment, NOW_MS).await, Ok(PaymentReport::StillOpen));
+    assert_eq!(collect(&setup, &payment, NOW_MS).await, Ok(PaymentReport::StillOpen));
 
     fake.approve(&payment.pay_no);
     let dearer = ProviderPayment { amount: fen(9_901), ..payment.clone() };
-    assert!(matches!(provider.collect(&dearer, NOW_MS).await, Ok(PaymentReport::Failed { .. })));
+    assert!(matches!(collect(&setup, &dearer, NOW_MS).await, Ok(PaymentReport::Failed { .. })));
     assert_eq!(provider.query(&payment, NOW_MS).await, Ok(PaymentReport::StillOpen));
     assert_eq!(provider.close(&payment, NOW_MS).await, Ok(PaymentReport::StillOpen));
     assert_eq!(provider.close(&payment, NOW_MS + DAY_MS).await, Ok(PaymentReport::Closed));
     assert_eq!(fake.balance_minor(), 0);
 
     fake.add_quirk(Quirk::LosesResponsesToWrites);
-    assert!(provider.collect(&payment, NOW_MS).await.is_err());
-    assert_eq!(paid_amount(&provider.collect(&payment, NOW_MS).await.unwrap()), Some(payment.amount));
+    assert!(collect(&setup, &payment, NOW_MS).await.is_err());
+    assert_eq!(paid_amount(&collect(&setup, &payment, NOW_MS).await.unwrap()), Some(payment.amount));
 
     payment.transaction_id = Some(fake.trade(&payment.pay_no).unwrap().transaction_id);
     let refund = refund(&payment, "R1", 110);
@@ -56,7 +60,7 @@ async fn a_refused_address_is_left_out_and_a_discarded_order_is_closed() {
         assert_eq!(sent["admin_area_1"] == "NY", !postal_code.is_empty());
 
         setup.fake.set_clock(NOW_MS + DAY_MS);
-        assert_eq!(setup.provider.collect(&payment, NOW_MS + DAY_MS).await, Ok(PaymentReport::Closed));
+        assert_eq!(collect(&setup, &payment, NOW_MS + DAY_MS).await, Ok(PaymentReport::Closed));
     }
 }
 
@@ -72,6 +76,44 @@ async fn a_day_waits_for_its_last_hours_and_a_missing_right_stops_no_payment() {
     assert_eq!(setup.provider.reversals(&payment, NOW_MS).await, Ok(Vec::new()));
     let checked = setup.provider.check_keys(NOW_MS).await;
     assert!(matches!(checked, Err(ProviderError::Keys(text)) if text.contains("Customer disputes")));
+    assert_eq!(setup.provider.disputed_since(NOW_MS, NOW_MS).await, Ok(Vec::new()));
+    assert!(setup.provider.webhook_fault(NOW_MS).await.unwrap().unwrap().contains("nine hours"));
+}
+
+/// airbytehq/airbyte#85062: the beginning of the list was older than PayPal allows.
+#[tokio::test]
+async fn changed_disputes_are_listed_over_pages_and_as_far_back_as_allowed() {
+    let setup = Setup::new(Brand::Paypal);
+    let mut captures = Vec::new();
+    for number in 0..5 {
+        let payment = setup.open(ProviderPayment { pay_no: format!("PAYMENT{number}"), ..setup.payment() }).await;
+        setup.fake.pay(&payment.pay_no);
+        setup.fake.dispute(&payment.pay_no, "needs_response");
+        captures.push(setup.fake.trade(&payment.pay_no).unwrap().transaction_id);
+    }
+
+    let mut listed = setup.provider.disputed_since(NOW_MS - 400 * DAY_MS, NOW_MS).await.unwrap();
+    listed.sort();
+    assert_eq!(listed, captures);
+    assert_eq!(setup.provider.disputed_since(NOW_MS + DAY_MS, NOW_MS + DAY_MS).await, Ok(Vec::new()));
+}
+
+/// woocommerce/woocommerce-paypal-payments#630: an event was removed from the webhook, and orders waited for it.
+#[tokio::test]
+async fn a_webhook_gets_the_events_that_it_lacks_and_keeps_the_others() {
+    let new = Setup::new(Brand::Paypal);
+    new.provider.check_keys(NOW_MS).await.unwrap();
+    let mut expected = new.fake.webhook_events();
+    assert!(expected.contains(&"PAYMENT.CAPTURE.DECLINED".into()));
+    expected.push("INVOICING.INVOICE.PAID".into());
+    expected.sort();
+
+    for (event, expected) in [("INVOICING.INVOICE.PAID", expected), ("*", vec!["*".into()])] {
+        let setup = Setup::new(Brand::Paypal);
+        setup.fake.set_webhook(NOTIFY_URL, &[event]);
+        assert_eq!(setup.provider.webhook_fault(NOW_MS).await, Ok(None));
+        assert_eq!(setup.fake.webhook_events(), expected);
+    }
 }
 
 #[tokio::test]

@@ -4,6 +4,7 @@ mod dashboard;
 mod disputes;
 mod files;
 mod late_money;
+mod lost_callbacks;
 mod paypal;
 mod rounding;
 mod set_off;

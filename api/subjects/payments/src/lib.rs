@@ -46,6 +46,7 @@ fn endpoints() -> Vec<Endpoint> {
 fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
     payments::write_metrics(api, page);
     jobs::payment_starts::write_metrics(api, page);
+    jobs::webhook_checks::write_metrics(api, page);
     let Ok(view) = api.shop.read_local() else { return };
     ledger::checks::write_metrics(&view, page);
     page.head("agora_revenue", "gauge", "Paid sales less refunds, without tax and shipping, in major units.");

@@ -8,7 +8,9 @@ use agora_actors::{
 };
 use agora_api_base::{kinds::BackupChange, state::ApiState};
 use agora_api_providers::registry::{ProviderRegistry, payment_provider};
-use agora_connectors::{PaymentFailure, PaymentProvider, PaymentStep, ProviderError, ProviderPayment, ProviderRefund};
+use agora_connectors::{
+    PaymentAnswer, PaymentFailure, PaymentProvider, PaymentStep, ProviderError, ProviderPayment, ProviderRefund,
+};
 use agora_domain::{
     Command, Document, Uid,
     address::Address,
@@ -20,18 +22,18 @@ use agora_domain::{
     order::PaymentMethod,
     payments::{
         Payment, PaymentCall, PaymentCommand, PaymentReport, PayoutCall, ProviderAccount, Refund, RefundReport,
-        RefundRequest, Reversal, ReversalRequest,
+        RefundRequest, Reversal, ReversalReport, ReversalRequest,
     },
 };
 use futures_util::future::{BoxFuture, TryFutureExt};
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout};
 
 use super::{
     mock_callbacks::MockCallbacks,
     payment_starts::PaymentStart,
     payout_calls::{call_for_withdrawal, failed_withdrawal},
 };
-use crate::reversals::{query_reversals, record_reversals};
+use crate::reversals::{query_reversals, record_capture, record_reversals};
 
 /// Maximum number of concurrent calls to the mock. They only wait for their commit.
 const MOCK_CALLS_MAX: usize = 512;
@@ -39,16 +41,21 @@ const MOCK_CALLS_MAX: usize = 512;
 const UNCOMMITTED_MAX: usize = 2_048;
 /// Maximum time for a call, which can consist of several requests.
 const CALL_TIMEOUT: Duration = Duration::from_secs(10);
-/// Maximum time for a call to PayPal, whose capture takes five requests.
+/// Maximum time for a call to PayPal, whose query can take five requests.
 const PAYPAL_TIMEOUT: Duration = Duration::from_secs(30);
+/// The beginning of the error of a search for reversals. It is repeated for as long as after an outage.
+const SEARCH_FAILED: &str = "the payment is confirmed, but its refunds and disputes cannot be read";
 
 pub(super) fn start_lane(api: &ApiState, method: PaymentMethod) {
     if let Some(number) = method.lane() {
         let calls_max = if method == PaymentMethod::Mock { MOCK_CALLS_MAX } else { api.config.payment_calls_max };
-        let timeout = if method == PaymentMethod::Paypal { PAYPAL_TIMEOUT } else { CALL_TIMEOUT };
-        let config = LaneConfig { number, name: method.as_str(), calls_max, timeout };
+        let config = LaneConfig { number, name: method.as_str(), calls_max, timeout: call_timeout(method) };
         api.shop.start_lane(config, PaymentConnector { api: api.clone(), mock_callbacks: MockCallbacks::default() });
     }
+}
+
+fn call_timeout(method: PaymentMethod) -> Duration {
+    if method == PaymentMethod::Paypal { PAYPAL_TIMEOUT } else { CALL_TIMEOUT }
 }
 
 struct PaymentConnector {
@@ -76,7 +83,8 @@ impl Connector for PaymentConnector {
             return failed_withdrawal(document, failure, now_ms);
         }
         let CallFailure { message: error, is_outage } = failure;
-        let counts = |calls: &CallAttempts| !is_outage || calls.counts_outage(now_ms);
+        let can_wait = is_outage || error.starts_with(SEARCH_FAILED);
+        let counts = |calls: &CallAttempts| !can_wait || calls.counts_outage(now_ms);
         if let Ok(payment) = document.read::<Payment>() {
             let report = PaymentCommand::Report { payment: document.id, report: PaymentReport::CallFailed { error } };
             return counts(&payment.calls).then_some(Command::Payment(report));
@@ -117,8 +125,7 @@ impl PaymentConnector {
         if let Some(counted) = &mut counted {
             counted.finish(&report);
         }
-        let reversals = query_reversals(provider.as_ref(), (document.id, &payment), &answer, now_ms).await;
-        let reversals = reversals.map_err(|error| self.failure(&payment, &error))?;
+        let reversals = self.reversals(provider.as_ref(), (document.id, &payment), answer, now_ms).await?;
         if payment.status.is_captured() || !reversals.is_empty() {
             let capture = Some(report).filter(|_| !payment.status.is_captured());
             let recorded = record_reversals(&self.api, document.id, capture, reversals, Instant::now() + CALL_TIMEOUT);
@@ -144,6 +151,29 @@ impl PaymentConnector {
             );
         }
         Ok(Command::Payment(PaymentCommand::Report { payment: document.id, report }))
+    }
+
+    /// Books the capture if the search fails. That is no outage, because the provider has just answered:
+    /// an open breaker would keep other buyers from paying.
+    async fn reversals(
+        &self,
+        provider: &dyn PaymentProvider,
+        (id, payment): (Uid, &Payment),
+        answer: PaymentAnswer,
+        now_ms: i64,
+    ) -> Result<Vec<ReversalReport>, CallFailure> {
+        let limit = call_timeout(payment.provider) / 2;
+        let reason = match timeout(limit, query_reversals(provider, (id, payment), &answer, now_ms)).await {
+            Ok(Ok(reversals)) => return Ok(reversals),
+            Ok(Err(error)) => error.to_string(),
+            Err(_) => format!("no response within {limit:?}"),
+        };
+
+        if !payment.status.is_captured() {
+            let recorded = record_capture(&self.api, id, answer.report, Instant::now() + CALL_TIMEOUT);
+            Box::pin(recorded).await.map_err(|problem| single_failure(problem.detail))?;
+        }
+        Err(single_failure(format!("{SEARCH_FAILED}: {reason}")))
     }
 
     async fn call_for_refund(&self, document: &Document, now_ms: i64) -> Result<Command, CallFailure> {

@@ -6,11 +6,12 @@ use agora_api_base::state::ApiState;
 use agora_domain::{document::DocumentBody, order::PaymentMethod, payments::OwnPaymentMethod};
 use parking_lot::Mutex;
 
-use super::{payment_and_refund_calls::start_lane, reconciliation};
+use super::{payment_and_refund_calls::start_lane, reconciliation, webhook_checks};
 
 pub fn start(api: &ApiState) {
     PaymentMethod::providers().for_each(|method| start_provider(api, method));
     reconciliation::start_days(api);
+    webhook_checks::start(api);
 
     let state = api.clone();
     let started = Arc::new(Mutex::new(BTreeSet::new()));

@@ -1,6 +1,9 @@
 //! Requests the provider's side of a reconciliation: a day's file, or one query per transfer.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
 
 use agora_api_base::response::problem::{ApiResult, Code, Problem};
 use agora_api_providers::registry::payment_provider;
@@ -21,7 +24,7 @@ use super::{
     books::{BookedPayout, PeriodBooks},
     comparer::{Comparer, deadline},
 };
-use crate::reversals::{query_reversals, record_reversals};
+use crate::reversals::{query_reversals, record_capture, record_reversals};
 
 const DOWNLOAD_TIMEOUT: Duration = Duration::from_secs(20 * 60);
 const QUERY_TIMEOUT: Duration = Duration::from_secs(10);
@@ -40,8 +43,11 @@ pub async fn compare(comparer: &Comparer) -> ApiResult<Option<Comparison>> {
     let provider = payment_provider(api, &api.shop.read_local()?, period.provider, account)?;
     let Some(date) = &period.date else {
         let statement = query_window(comparer, &*provider).await?;
+        record_disputes(comparer, &*provider).await?;
         return comparer.with_books(|books| compare_window(books, statement)).await.map(Some);
     };
+    record_disputes(comparer, &*provider).await?;
+
     let (date, source) = (date.parse().map_err(Problem::storage)?, StatementSource::Download);
     let comparison = match within(DOWNLOAD_TIMEOUT, provider.day_file(date, api.shop.wall_ms())).await? {
         DayFile::Content(file) => comparer.compare_file(file.into(), None, source).await,
@@ -51,6 +57,30 @@ pub async fn compare(comparer: &Comparer) -> ApiResult<Option<Comparison>> {
         DayFile::NotReady => return Ok(None),
     };
     comparison.map(Some)
+}
+
+/// Books the disputes whose callbacks were lost, and that no file shows. Without them, a day would
+/// match while a disputed order can be shipped. One payment that fails does not hide the others.
+async fn record_disputes(comparer: &Comparer, provider: &dyn PaymentProvider) -> ApiResult<()> {
+    let api = &comparer.api;
+    if api.shop.cluster().journal().feature_level() < AUDIT_LEVEL {
+        return Ok(());
+    }
+
+    let listing = provider.disputed_since(comparer.period.from.ms(), api.shop.wall_ms());
+    let mut result = Ok(());
+    for transaction_id in BTreeSet::from_iter(within(DOWNLOAD_TIMEOUT, listing).await?) {
+        let found = comparer.with_books(move |books| books.captured(&transaction_id)).await?;
+        let Some((id, payment)) = found else { continue };
+
+        let request = ProviderPayment::new(id, &payment);
+        let recorded = match within(QUERY_TIMEOUT, provider.reversals(&request, api.shop.wall_ms())).await {
+            Ok(reports) => record_reversals(api, id, None, reports, deadline(api)).await.map(drop),
+            Err(problem) => Err(problem),
+        };
+        result = result.and(recorded);
+    }
+    result
 }
 
 /// Providers report a file that is late like a day without transfers, so that report counts only if
@@ -71,32 +101,52 @@ fn compare_empty_day(books: &PeriodBooks<'_>) -> ApiResult<Comparison> {
 }
 
 /// Queries every attempt and every completed payout of a window. A payment or reversal that the shop
-/// has missed is booked, as after any other query.
+/// has missed is booked, as after any other query. If reversals cannot be read, it fails only after it
+/// has booked the payments.
 async fn query_window(comparer: &Comparer, provider: &dyn PaymentProvider) -> ApiResult<Statement> {
     let (payments, payouts) = comparer.with_books(transfers_to_query).await?;
     let (api, mut statement) = (&comparer.api, Statement::default());
     // Until an upgrade is finished, nothing can be reported about a captured payment. Some providers
     // report the shop's own refunds too.
     let listed = if api.shop.cluster().journal().feature_level() < AUDIT_LEVEL {
-        Some(Vec::new())
+        Ok(Some(Vec::new()))
     } else {
-        within(QUERY_TIMEOUT, provider.reversals_since(comparer.period.from.ms())).await?
+        within(QUERY_TIMEOUT, provider.reversals_since(comparer.period.from.ms())).await
     };
+    let mut failure = None;
     for (id, payment) in payments {
         let answer =
             query(provider.step(PaymentStep::Query, &ProviderPayment::new(id, &payment), api.shop.wall_ms())).await?;
         let Some(answer) = answer else { continue };
         let PaymentReport::Paid { transaction_id, amount, paid_ms } = &answer.report else { continue };
         statement.rows.push(payment_row(id, transaction_id.clone(), *amount, *paid_ms));
-        let mut reversals = Vec::new();
-        if listed.is_none() || !payment.status.is_captured() {
-            let call = query_reversals(provider, (id, &payment), &answer, api.shop.wall_ms());
-            reversals = within(QUERY_TIMEOUT, Box::pin(call)).await?;
+
+        let is_captured = payment.status.is_captured();
+        let needs_search = !is_captured || (matches!(listed, Ok(None)) && failure.is_none());
+        if !needs_search {
+            continue;
         }
-        let capture = Some(answer.report).filter(|_| !payment.status.is_captured());
-        record_reversals(api, id, capture, reversals, deadline(api)).await?;
+
+        let search = query_reversals(provider, (id, &payment), &answer, api.shop.wall_ms());
+        let searched = within(QUERY_TIMEOUT, Box::pin(search)).await;
+        let capture = Some(answer.report).filter(|_| !is_captured);
+        match searched {
+            Ok(reversals) => {
+                record_reversals(api, id, capture, reversals, deadline(api)).await?;
+            }
+            Err(problem) => {
+                failure = Some(problem);
+                if let Some(report) = capture {
+                    record_capture(api, id, report, deadline(api)).await?;
+                }
+            }
+        }
     }
-    for (transaction_id, report) in listed.unwrap_or_default() {
+    if let Some(problem) = failure {
+        return Err(problem);
+    }
+
+    for (transaction_id, report) in listed?.unwrap_or_default() {
         if let Some((id, _)) = comparer.with_books(move |books| books.captured(&transaction_id)).await? {
             record_reversals(api, id, None, vec![report], deadline(api)).await?;
         }

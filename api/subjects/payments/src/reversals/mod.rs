@@ -28,7 +28,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-pub use self::recording::{query_reversals, record_reversals};
+pub use self::recording::{query_reversals, record_capture, record_reversals};
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![

@@ -1,6 +1,6 @@
 //! Writes what a provider has reported about the reversals of a payment, from a callback or a query.
 
-use agora_actors::{Consistency, ReadView, WriteRequest};
+use agora_actors::{Consistency, ReadView, WriteRequest, Written};
 use agora_api_base::{
     documents::own_writes::{accepted, write_once},
     endpoint::written_document,
@@ -60,11 +60,31 @@ pub async fn record_reversals(
     }
     let mut has_news = false;
     for command in commands.into_iter().chain(reports.into_iter().map(reversal)) {
-        let request = WriteRequest { requester: Requester::of(Actor::Provider), ..write_once(api, command) };
-        let written = accepted(api.shop.submit(request, deadline).await?)?;
+        let written = submit(api, command, deadline).await?;
         has_news |= written_document(&written)?.index == written.index;
     }
     Ok(has_news)
+}
+
+/// Books a payment whose reversals the provider cannot list at the moment, and schedules their query.
+/// Waiting for them could let the order expire, although the provider has the money.
+///
+/// # Errors
+/// A write was rejected or has an unknown outcome. Both can be repeated.
+pub async fn record_capture(api: &ApiState, payment: Uid, report: PaymentReport, deadline: Instant) -> ApiResult<()> {
+    let written = submit(api, Command::Payment(PaymentCommand::Report { payment, report }), deadline).await?;
+
+    // A payment whose capture has failed keeps its dead letter.
+    let is_captured = written_document(&written)?.read::<Payment>()?.status.is_captured();
+    if is_captured {
+        submit(api, Command::Payment(PaymentCommand::CallNow { payment }), deadline).await?;
+    }
+    Ok(())
+}
+
+async fn submit(api: &ApiState, command: Command, deadline: Instant) -> ApiResult<Written> {
+    let request = WriteRequest { requester: Requester::of(Actor::Provider), ..write_once(api, command) };
+    accepted(api.shop.submit(request, deadline).await?)
 }
 
 /// Anybody with access to the provider can give a refund a number, so it counts only if the shop has
