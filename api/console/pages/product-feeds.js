@@ -31,6 +31,14 @@ const gapTexts = () => ({
   BARCODE: t('No barcode'),
   VALID_BARCODE: t('The barcode is not a valid GTIN'),
   DELIVERY_DATE: t('Listed as sold out until it has extra delivery days'),
+  LARGE_PICTURE: t('The picture is smaller than 500 × 500 pixels'),
+  VALID_GENDER: t('Gender must be female, male or unisex'),
+  VALID_AGE_GROUP: t('Age group must be newborn, infant, toddler, kids or adult'),
+  VALID_CONDITION: t('Condition must be new, refurbished or used'),
+  GENDER: t('Clothing needs the property Gender'),
+  AGE_GROUP: t('Clothing needs the property Age group'),
+  COLOR: t('Clothing needs the property Colour'),
+  SIZE: t('Clothing needs the property Size'),
 });
 
 /** @param {Incomplete} one */

@@ -25,14 +25,25 @@ fn values<'a>(xml: &'a str, name: &str) -> Vec<&'a str> {
     xml.lines().filter_map(|line| line.strip_prefix(&start)?.strip_suffix(&end)).collect()
 }
 
+/// Returns the hash of a new picture that is displayed with this size.
+async fn upload(bench: &Bench, width: u32, height: u32) -> Value {
+    let upload = ask(Method::POST, "/api/v2/files").bytes(turned(&two_colours(height, width)));
+    bench.write(upload).await.expect(201)["hash"].take()
+}
+
 impl FeedingShop {
     async fn start() -> Self {
         let bench = Bench::start().await;
         let settings = json!({"public_url": "https://shop.example", "language": "en", "further_languages": ["de"]});
         bench.write(ask(Method::PATCH, "/api/v2/settings").json(&settings).header("if-match", "*")).await.expect(200);
-        let upload = ask(Method::POST, "/api/v2/files").bytes(turned(&two_colours(4, 4)));
-        let picture = bench.write(upload).await.expect(201)["hash"].take();
+        let picture = upload(&bench, 500, 500).await;
         Self { bench, picture }
+    }
+
+    /// Returns the missing data of each product that lacks any, by its title.
+    async fn gaps(&self, path: &str) -> Value {
+        let gaps = self.bench.send(get(&format!("{path}/gaps"))).await.expect(200);
+        gaps["data"].as_array().unwrap().iter().map(|one| (text(&one["title"]), one["missing"].clone())).collect()
     }
 
     async fn product(&self, title: &str, variants: &[(i64, u64)], mut more: Value) -> Value {
@@ -131,6 +142,77 @@ async fn missing_data_is_listed_and_no_text_becomes_markup() {
     let missing = Value::from_iter(gaps["data"].as_array().unwrap().iter().map(|one| one["missing"].clone()));
     assert_eq!(missing, json!([["PICTURE", "BARCODE"], ["DESCRIPTION", "VALID_BARCODE", "DELIVERY_DATE"]]));
     assert_eq!(gaps["items"], 3);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_linked_picture_keeps_500_pixels_or_is_reported() {
+    let shop = FeedingShop::start().await;
+    let mut links = Vec::new();
+    for (title, width, height, suffix) in
+        [("Small", 600, 499, "/1200"), ("Wide", 1_300, 500, ""), ("Fit", 1_202, 500, "/1200")]
+    {
+        let hash = upload(&shop.bench, width, height).await;
+        product(&shop.bench, title, &[(100, 1)], json!({"description": "A.", "media": [{"hash": hash, "alt": ""}]}))
+            .await;
+        links.insert(0, format!("https://shop.example/media/{}{suffix}", text(&hash)));
+    }
+
+    for service in ["GOOGLE", "META"] {
+        let (path, file) = shop.feed(json!({"service": service, "own_brand": "Leaf"})).await;
+        assert_eq!(values(&shop.fetch(&file).await, "image_link"), links);
+        assert_eq!(shop.gaps(&path).await, json!({"Small": ["LARGE_PICTURE"]}));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn properties_get_their_fixed_english_values_and_unknown_ones_are_reported() {
+    let shop = FeedingShop::start().await;
+    for (title, attributes) in [
+        ("Book", json!({"Genre": "Roman", "Estado": "Bahia"})),
+        ("Odd", json!({"Gender": "Alle", "age_group": "all ages", "Zustand": "gut"})),
+        ("Chinese", json!({"性别": "男", "年龄段": "儿童", "成色": "全新"})),
+        ("French", json!({"Genre": "Mixte", "Tranche d’âge": "Nourrisson", "État": "Reconditionné"})),
+        ("German", json!({"Gender": "Damen", "Age group": "Erwachsene", "Zustand": "gebraucht"})),
+    ] {
+        shop.product(title, &[(100, 1)], json!({"description": "A.", "attributes": attributes})).await;
+    }
+
+    let (google, file) = shop.feed(json!({"service": "GOOGLE", "own_brand": "Leaf"})).await;
+    let xml = shop.fetch(&file).await;
+    assert_eq!(values(&xml, "gender"), ["female", "unisex", "male", "Alle"]);
+    assert_eq!(values(&xml, "age_group"), ["adult", "infant", "kids", "all ages"]);
+    assert_eq!(values(&xml, "condition"), ["used", "refurbished", "new", "gut", "new"]);
+    assert_eq!(shop.gaps(&google).await, json!({"Odd": ["VALID_GENDER", "VALID_AGE_GROUP", "VALID_CONDITION"]}));
+
+    let (meta, _) = shop.feed(json!({"service": "META", "own_brand": "Leaf"})).await;
+    assert_eq!(shop.gaps(&meta).await, json!({"Odd": ["VALID_GENDER", "VALID_CONDITION"]}));
+}
+
+/// lightspeedretail/webstore#515: clothing was sent without gender and age group.
+#[tokio::test(flavor = "multi_thread")]
+async fn clothing_needs_four_properties_for_google() {
+    let shop = FeedingShop::start().await;
+    for (title, attributes) in [
+        ("Dress", json!({"Google product category": "2271"})),
+        ("Boot", json!({"Google product category": "Apparel & Accessories > Shoes", "Farbe": "Rot", "Größe": "42"})),
+        ("Shirt", json!({"Size": "XL", "Gender": "men"})),
+        ("Coat", json!({"Size": "M", "Gender": "men", "Age group": "adult", "Colour": "Red"})),
+        ("Leash", json!({"Size": "M", "Google product category": "Animals & Pet Supplies"})),
+        ("Tea", json!({"Size": "50 g"})),
+    ] {
+        shop.product(title, &[(100, 1)], json!({"description": "A.", "attributes": attributes})).await;
+    }
+
+    let (google, _) = shop.feed(json!({"service": "GOOGLE", "own_brand": "Leaf"})).await;
+    let expected = json!({
+        "Dress": ["GENDER", "AGE_GROUP", "COLOR", "SIZE"],
+        "Boot": ["GENDER", "AGE_GROUP"],
+        "Shirt": ["AGE_GROUP", "COLOR"],
+    });
+    assert_eq!(shop.gaps(&google).await, expected);
+
+    let (meta, _) = shop.feed(json!({"service": "META", "own_brand": "Leaf"})).await;
+    assert_eq!(shop.gaps(&meta).await, json!({}));
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -8,6 +8,7 @@ use agora_api_base::{response::problem::ApiResult, state::ApiState};
 use agora_domain::{
     catalogue::{Product, ProductVariant},
     id::PrefixedId,
+    media::MediaFile,
     time::{DAY_MS, Timestamp},
 };
 use schemars::JsonSchema;
@@ -16,52 +17,18 @@ use serde::Serialize;
 use super::{
     gross_prices::advertised,
     kind::{BRAND_CHARS_MAX, FeedService, ProductFeed},
+    pictures::FeedPicture,
+    properties::ItemProperties,
     quotes::FeedQuotes,
     values::{cut, element, gtin, measure, price},
 };
-use crate::{
-    rows::{ProductId, ShownAvailability, ShownProduct, ShownVariant, StoreRows, product_path},
-    tiles::picture_path,
-};
+use crate::rows::{ProductId, ShownAvailability, ShownProduct, ShownVariant, StoreRows, product_path};
 
 /// Number of variants after which a part of a feed ends with the present product.
 const PART_VARIANTS: usize = 200;
 const TITLE_CHARS_MAX: usize = 150;
 const DESCRIPTION_CHARS_MAX: usize = 5_000;
 const FURTHER_PICTURES_MAX: usize = 10;
-
-/// The elements that an option or an attribute fills, with the names that it may have in lower case.
-const PROPERTIES: [(&str, &[&str]); 10] = [
-    ("g:brand", &["brand", "vendor", "marke", "marque", "marca", "merk", "marka", "品牌", "ブランド", "브랜드"]),
-    (
-        "g:color",
-        &["color", "colour", "farbe", "couleur", "colore", "cor", "kleur", "kolor", "颜色", "顏色", "色", "색상"],
-    ),
-    (
-        "g:size",
-        &[
-            "size",
-            "größe",
-            "taille",
-            "talla",
-            "taglia",
-            "tamanho",
-            "maat",
-            "rozmiar",
-            "尺码",
-            "尺寸",
-            "サイズ",
-            "사이즈",
-        ],
-    ),
-    ("g:material", &["material", "matière", "materiale", "materiaal", "materiał", "材质", "材質", "素材", "소재"]),
-    ("g:pattern", &["pattern"]),
-    ("g:gender", &["gender"]),
-    ("g:age_group", &["age group"]),
-    ("g:condition", &["condition"]),
-    ("g:mpn", &["mpn"]),
-    ("g:google_product_category", &["google product category"]),
-];
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
@@ -74,6 +41,14 @@ pub enum MissingDatum {
     Barcode,
     ValidBarcode,
     DeliveryDate,
+    LargePicture,
+    ValidGender,
+    ValidAgeGroup,
+    ValidCondition,
+    Gender,
+    AgeGroup,
+    Color,
+    Size,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -129,6 +104,7 @@ impl FeedSource {
         let is_translated = rows.translation(product.id.uid())?.is_some();
         let original = if is_translated { rows.view().content::<Product>(product.id.uid())? } else { None };
         let categories = Vec::from_iter(rows.breadcrumbs(&product.content)?.into_iter().map(|category| category.name));
+        let pictures = self.pictures(rows.view(), &product.content)?;
 
         let mut writer = ItemWriter {
             source: self,
@@ -137,6 +113,7 @@ impl FeedSource {
             original: original.as_ref().unwrap_or(&product.content),
             description: product.content.rendered_description(&self.origin).plain,
             category: categories.join(" > "),
+            pictures: &pictures,
             xml: &mut part.xml,
             missing: BTreeSet::new(),
         };
@@ -158,6 +135,19 @@ impl FeedSource {
         }
         Ok(())
     }
+
+    /// Returns all pictures of a product by their hashes.
+    fn pictures<'a>(&self, view: &ReadView, product: &'a Product) -> ApiResult<BTreeMap<&'a str, FeedPicture>> {
+        let of_variants = product.variants.iter().filter_map(|variant| variant.picture.as_deref());
+        let hashes = BTreeSet::from_iter(product.media.iter().map(|one| one.hash.as_str()).chain(of_variants));
+
+        let mut pictures = BTreeMap::new();
+        for hash in hashes {
+            let file = view.document_by_code::<MediaFile>(hash)?.map(|file| file.read::<MediaFile>()).transpose()?;
+            pictures.insert(hash, FeedPicture::of(hash, file.as_ref(), self.feed.service));
+        }
+        Ok(pictures)
+    }
 }
 
 struct ItemWriter<'a> {
@@ -168,6 +158,7 @@ struct ItemWriter<'a> {
     original: &'a Product,
     description: String,
     category: String,
+    pictures: &'a BTreeMap<&'a str, FeedPicture>,
     xml: &'a mut String,
     missing: BTreeSet<MissingDatum>,
 }
@@ -231,8 +222,11 @@ impl ItemWriter<'_> {
     fn pictures(&mut self, stored: &ProductVariant) -> bool {
         let content = &self.product.content;
         let Some(main) = content.picture_of(stored) else { return self.require(false, MissingDatum::Picture) };
+        let pictures = self.pictures;
+        self.require(pictures[main].is_large, MissingDatum::LargePicture);
+
         let origin = &self.source.origin;
-        let link = |hash: &str| format!("{origin}{}", picture_path(hash, 1_200));
+        let link = |hash: &str| format!("{origin}{}", pictures[hash].path);
         element(self.xml, "g:image_link", &link(main));
 
         let is_general =
@@ -284,13 +278,13 @@ impl ItemWriter<'_> {
 
     fn properties(&mut self, stored: &ProductVariant) {
         let original = self.original;
-        let mut properties = BTreeMap::from([("g:condition", "new")]);
+        let mut read = ItemProperties::new(self.source.feed.service);
         for (name, value) in original.attributes.iter().chain(original.options.iter().zip(&stored.options)) {
-            let name = name.to_lowercase().replace('_', " ");
-            let known = PROPERTIES.iter().find(|(_, names)| names.contains(&name.as_str()));
-            properties.extend(known.map(|(element, _)| (*element, value.as_str())));
+            read.add(name, value);
         }
+        self.missing.extend(read.gaps(&self.category));
 
+        let mut properties = read.values;
         let own_brand = self.source.feed.own_brand.as_deref();
         let manufacturer = self.product.manufacturer.as_ref().map(|maker| maker.name.as_str());
         let brand = properties.remove("g:brand").or(own_brand).or(manufacturer);

@@ -5,6 +5,8 @@ pub mod file;
 pub mod gross_prices;
 mod items;
 pub mod kind;
+mod pictures;
+mod properties;
 mod quotes;
 mod readers;
 pub mod routes;
