@@ -124,6 +124,22 @@ async fn scripts_reach_only_the_catalogue_and_only_while_the_console_is_elsewher
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn only_marketing_may_report_to_googles_advertising_and_loads_no_script_from_it() {
+    let bench = shop().await;
+    bench.write(move_console(ADMIN)).await.expect(200);
+    for (purpose, count) in [("ANALYTICS", 0), ("MARKETING", 1)] {
+        let script = json!({"service": "GOOGLE_ANALYTICS", "site_id": "G-AB12CD34EF", "purpose": purpose});
+        bench.write(post(SCRIPTS, script)).await.expect(201);
+
+        let (got, _) = open(&bench, SHOP, "/").await;
+        let (default, others) = got.header("content-security-policy").unwrap().split_once(';').unwrap();
+        for host in ["https://*.g.doubleclick.net", "https://*.google.com"] {
+            assert_eq!([default, others].map(|part| part.matches(host).count()), [count, 0], "{purpose} {host}");
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_style_sheet_is_cached_only_under_the_address_of_its_version() {
     let bench = shop().await;
     assert!(!open(&bench, SHOP, "/checkout").await.1.contains("own.css"));

@@ -101,13 +101,15 @@ pub fn widen_policy(visit: &Visit, headers: &mut HeaderMap) {
         return;
     }
 
-    let hosts = services::hosts_of(visit.scripts.iter().map(|(_, script)| script.as_ref()));
+    let scripts = || visit.scripts.iter().map(|(_, script)| script.as_ref());
+    let hosts = services::hosts_of(scripts());
+    let advertising = services::advertising_hosts(scripts());
     let cdn = visit.cdn.as_deref().unwrap_or_default();
 
     // Proxies limit the size of headers, so most directives are left to the default.
     let policy = format!(
-        "default-src 'self' data: 'unsafe-inline' {hosts} {cdn}; script-src 'self' {hosts}; worker-src 'none'; \
-         object-src 'none'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
+        "default-src 'self' data: 'unsafe-inline' {hosts} {advertising} {cdn}; script-src 'self' {hosts}; \
+         worker-src 'none'; object-src 'none'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
     );
     if let Ok(policy) = HeaderValue::try_from(policy) {
         headers.insert(CONTENT_SECURITY_POLICY, policy);

@@ -5,6 +5,9 @@ use std::collections::BTreeSet;
 use agora_api_base::cors::secure_origin_of;
 use agora_domain::shop::{ScriptPurpose, ScriptService, ShopScript};
 
+const GOOGLE_ADVERTISING_HOSTS: &str =
+    "https://*.g.doubleclick.net https://*.google.com https://pagead2.googlesyndication.com";
+
 pub struct ServiceFacts {
     pub name: Option<&'static str>,
     pub purpose: ScriptPurpose,
@@ -49,6 +52,14 @@ pub fn facts_of(service: ScriptService) -> ServiceFacts {
             is_id: |id| id.len() == 32 && id.bytes().all(|byte| byte.is_ascii_hexdigit()),
         },
     }
+}
+
+/// Returns the sources to which Google reports with the consent to advertising. No script needs to come from them.
+pub fn advertising_hosts<'a>(mut scripts: impl Iterator<Item = &'a ShopScript>) -> &'static str {
+    let advertises = |script: &ShopScript| {
+        script.service == ScriptService::GoogleAnalytics && script.purpose == Some(ScriptPurpose::Marketing)
+    };
+    if scripts.any(advertises) { GOOGLE_ADVERTISING_HOSTS } else { "" }
 }
 
 /// Returns the sources for a content policy.
