@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { assertAccessible, dialog, open, page, signIn, visit } from './browser.mjs';
-import { api, run, signInApi } from './shop.mjs';
+import { api, cny, run, signInApi } from './shop.mjs';
 
 async function undo() {
   await dialog().getByRole('button', { name: 'Undo', exact: true }).click();
@@ -48,4 +48,33 @@ test('an import names what a bulk change keeps, and is undone after it', async (
   await page.getByRole('button', { name: 'Undo the rest' }).click();
   await undo();
   await status.getByText('Undone', { exact: true }).waitFor();
+});
+
+test('units that were ordered but never existed are a task until the stock is settled', async () => {
+  const code = `drum-${run}`;
+  await signInApi();
+  const sku = await api('POST', '/skus', { sku_code: code, name: code, price: cny(100) });
+  await api('POST', '/stock/adjust', { sku_id: sku.id, delta: 10 });
+  await visit({ bypassCSP: true });
+  await signIn();
+  await open('/import');
+  await page.setInputFiles('input[type=file]', { name: 'stock.csv', mimeType: 'text/csv', buffer: Buffer.from(`SKU,Stock\n${code},100\n`) });
+  await page.getByRole('button', { name: /^(Import|Apply|Change) 1 / }).click();
+  const status = page.locator('h1 + .badge');
+  await status.getByText('Completed', { exact: true }).waitFor();
+
+  const buyer = await api('POST', '/accounts', { name: `Buyer ${run}`, kind: 'customer' });
+  const order = await api('POST', '/orders', { user_id: buyer.id, items: [{ sku_id: sku.id, quantity: 23 }] });
+  await page.getByRole('button', { name: 'Undo', exact: true }).click();
+  await undo();
+  await status.getByText('Partly undone').waitFor();
+
+  await open('/');
+  await page.getByRole('link', { name: 'oversold variant' }).click();
+  const warning = page.getByText('13 units from an undone import were ordered, but do not exist.');
+  await warning.waitFor();
+  await assertAccessible('a variant with missing units');
+
+  await api('POST', `/orders/${order.order_no}/cancel`, {});
+  await warning.waitFor({ state: 'hidden' });
 });
