@@ -34,6 +34,7 @@ const goods = () => [
   ['pictures', t('Addresses of pictures')],
   ['product', t('Key that the variants of a product share')],
   ['option', t('Option, such as size or colour')],
+  ['attribute', t('Attribute, such as brand or condition')],
   ['cost', t('Cost per unit')],
   ['compare_at', t('Compare at')],
   ['content', t('Net quantity, such as 250 g')],
@@ -115,6 +116,37 @@ const order = () => [
   ['shipping_method', t('Shipping method')],
 ];
 
+/** @returns {Fields} */
+const review = () => [
+  ['rating', t('Stars')],
+  ['review_title', t('Title')],
+  ['review', t('Text')],
+  ['reply', t('Your reply')],
+  ['name', t('Name')],
+  ['email', t('E-mail')],
+  ['date', t('Date')],
+  ['title', t('Product')],
+  ['sku', t('SKU')],
+  ['product', t('The product’s name in its web address')],
+  ['status', t('Status')],
+  ['pictures', t('Addresses of pictures')],
+  ['id', t('Id in the old shop')],
+];
+
+/** @returns {Fields} */
+const giftCard = () => [
+  ['card_code', t('Code')],
+  ['balance', t('Balance')],
+  ['currency', t('Currency')],
+  ['expires', t('Valid until')],
+  ['email', t('E-mail')],
+  ['status', t('Active')],
+  ['blocked', t('Disabled')],
+  ['cancelled_at', t('Date of the cancellation')],
+  ['note', t('Note')],
+  ['id', t('Id in the old shop')],
+];
+
 /** The fields that a mode reads, and those that it needs. @param {string} mode @returns {{ fields: Fields, needs: string }} */
 function aboutMode(mode) {
   if (mode === 'customers') {
@@ -139,6 +171,8 @@ function aboutMode(mode) {
     };
   }
   if (mode === 'tracking') return { fields: parcel(), needs: t('Each row needs an order number and a tracking number.') };
+  if (mode === 'reviews') return { fields: review(), needs: t('Reviews need a product, stars and a date.') };
+  if (mode === 'gift_cards') return { fields: giftCard(), needs: t('Gift cards need a code and a balance.') };
   return { fields: goods(), needs: t('Products need a title and a price. Changes need a SKU, and a stock or a price.') };
 }
 
@@ -148,7 +182,8 @@ function aboutMode(mode) {
  */
 function mapWith(columns, changed, field) {
   const meaning = (/** @type {string} */ name) => (name.startsWith('weight_') ? 'weight' : name);
-  const isTaken = (/** @type {string} */ other) => field !== 'option' && meaning(other) === meaning(field);
+  const mayRepeat = field === 'option' || field === 'attribute';
+  const isTaken = (/** @type {string} */ other) => !mayRepeat && meaning(other) === meaning(field);
   return columns
     .map((column, at) => `${at + 1}=${at === changed ? field : isTaken(column.field) ? 'ignore' : column.field}`)
     .join(',');
@@ -184,6 +219,8 @@ export function TableColumns({ table, questions, busy, onAnswer }) {
             ['customers', t('Creates customers')],
             ['orders', t('Adds past orders')],
             ['tracking', t('Adds tracking numbers')],
+            ['reviews', t('Adds reviews')],
+            ['gift_cards', t('Adds gift cards')],
           ]}
         />
         <div class="grid-2">

@@ -143,7 +143,7 @@ pub fn parse_decimal(text: &str, mark: DecimalMark, exponent: u32) -> Result<i64
 pub const PIECES: &[&str] = &[
     "pc", "pcs", "piece", "pieces", "unit", "units", "item", "items", "each", "ea", "qty", "stück", "stk", "st", "pièce", "pièces", "pce",
     "unité", "unités", "unidad", "unidades", "ud", "uds", "pieza", "piezas", "件", "个", "個", "只", "台", "单件", "每件",
-    "pz", "pezzo", "pezzi", "点", "枚",
+    "pz", "pezzo", "pezzi", "点", "枚", "un", "stuk", "stuks", "szt", "개",
 ];
 
 /// Returns a count without the word for pieces after it, as in `3 pcs`.
@@ -186,6 +186,10 @@ const SIGNS: &[(&str, &str)] = &[
     ("€", "EUR"),
     ("£", "GBP"),
     ("US$", "USD"),
+    ("新台币", "TWD"),
+    ("新台幣", "TWD"),
+    ("台币", "TWD"),
+    ("台幣", "TWD"),
     ("元", "CNY"),
     ("₽", "RUB"),
     ("₹", "INR"),

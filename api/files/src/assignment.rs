@@ -3,9 +3,10 @@
 
 use std::collections::HashMap;
 
+use agora_domain::payments::GiftCard;
 use schemars::JsonSchema;
 use serde::Serialize;
-use xxhash_rust::xxh3::{xxh3_64, xxh3_128};
+use xxhash_rust::xxh3::xxh3_64;
 
 use crate::{
     amount::{Evidence, PIECES, without_pieces},
@@ -15,11 +16,13 @@ use crate::{
     delimited::Record,
     error::FileError,
     escape::shorten,
+    feed_attributes::feed_attribute,
     fields::{
-        ColumnField, ColumnMap, MODELS, TableMode, UNITS, WEIGHT_UNITS, WEIGHTS, currency_in, is_in_cents, is_purchase,
-        title_stem,
+        AddressPart, ColumnField, ColumnMap, MODELS, TableMode, UNITS, WEIGHT_UNITS, WEIGHTS, currency_in, is_in_cents,
+        is_purchase, title_stem,
     },
     formats::{RowReader, record_tables, spreadsheet},
+    later_names::has_later_name,
     problem::{ProblemCode, Problems},
     question::{ImportAnswers, NumberHints, Question, about_map, about_mode},
     record_columns,
@@ -48,6 +51,14 @@ const OF_CATALOGUES: [ColumnField; 7] = [
     ColumnField::Cost,
     ColumnField::CountsStock,
 ];
+/// Fields that describe a person, who may have a member's card and a balance.
+const OF_PEOPLE: [ColumnField; 5] = [
+    ColumnField::Phone,
+    ColumnField::Marketing,
+    ColumnField::Level,
+    ColumnField::Shipping(AddressPart::Line1),
+    ColumnField::Billing(AddressPart::Line1),
+];
 /// Beginnings of the names of columns that replace another one, such as `New stock`.
 const NEW: [&str; 7] = ["new ", "nuovo ", "nuova ", "neuer ", "nouveau ", "nuevo ", "新"];
 
@@ -66,6 +77,9 @@ pub struct PlainTable {
     pub header: u128,
     #[serde(skip)]
     pub(crate) hints: NumberHints,
+    /// Whether these products are a list of changes for an earlier release, which lacks some of their names.
+    #[serde(skip)]
+    pub was_list_of_changes: bool,
     /// Whether a proposal is a guess, or probably wrong.
     #[serde(skip)]
     pub(crate) is_doubtful: bool,
@@ -105,10 +119,15 @@ impl PlainTable {
         ColumnMap(columns.map(|(at, column)| ((at + 1).to_string(), column.field)).collect())
     }
 
-    /// Returns [`Self::map`] without the columns whose field is only a proposal.
+    /// Returns [`Self::map`] without the columns whose field is only a proposal. It also omits attributes with
+    /// usual names, so that release 0.9 can read it.
     pub fn settled_map(&self) -> ColumnMap {
+        let is_stored = |column: &AssignedColumn| {
+            let is_usual = column.field == ColumnField::Attribute && feed_attribute(&key(&column.name)).is_some();
+            !column.is_open && !is_usual
+        };
         let mut map = self.map();
-        map.0.retain(|(position, _)| position.parse::<usize>().is_ok_and(|at| !self.columns[at - 1].is_open));
+        map.0.retain(|(position, _)| position.parse::<usize>().is_ok_and(|at| is_stored(&self.columns[at - 1])));
         map
     }
 
@@ -152,6 +171,8 @@ impl PlainTable {
                 "What do the columns mean? Orders need a number, a date, and a total or items with prices."
             }
             TableMode::Tracking => "What do the columns mean? Parcels need an order number and a tracking number.",
+            TableMode::Reviews => "What do the columns mean? Reviews need a product, a rating and a date.",
+            TableMode::GiftCards => "What do the columns mean? Gift cards need a code and a balance.",
         };
         let is_open = !self.allows(self.mode) || self.columns.iter().any(|column| column.is_open);
         let map = is_open.then(|| about_map(text, &self.map()));
@@ -199,13 +220,21 @@ pub fn assign(
     // An export of orders is also a list of their parcels.
     let is_other_use = mode == TableMode::Orders && answers.mode == Some(TableMode::Tracking);
     if format.name != spreadsheet::NAME && answers.map.is_none() && !is_other_use {
-        if answers.mode.is_some_and(|wanted| wanted != mode) {
+        // For release 0.9, these formats have the mode `customers`.
+        let former =
+            if matches!(mode, TableMode::Reviews | TableMode::GiftCards) { TableMode::Customers } else { mode };
+        if answers.mode.is_some_and(|wanted| wanted != mode && wanted != former) {
             let message = format!("a file of the format {} has the mode {}", format.title, mode.name());
             return Err(FileError::BadAssignment(message));
         }
         return Ok(None);
     }
-    let (mut plan, mode) = Assignment::given(columns, answers.map.as_ref())?.complete(columns, answers);
+    let given = Assignment::given(columns, answers.map.as_ref())?;
+    let (mut plan, mode) = given.complete(columns, answers);
+    let has_sale = plan.has(ColumnField::SalePrice);
+    let is_new = |at: ColumnIndex| has_later_name(columns, at) || is_regular_price(columns.key(at)) && !has_sale;
+    let was_list_of_changes = mode == TableMode::Products && plan.without(&given, is_new).has_only_changes();
+
     let mut survey = Survey::new(columns, &plan, mode);
     for record in records.take(ROWS_MAX) {
         let record = record?;
@@ -241,7 +270,8 @@ pub fn assign(
         let is_of_products = OF_CATALOGUES.contains(&fields[*at])
             || fields[*at] == ColumnField::Status
             || is_sale_price(columns.key(*at))
-            || is_regular_price(columns.key(*at));
+            || is_regular_price(columns.key(*at))
+            || plan.postponed.contains(at);
         !is_imported(*at)
             && !survey.samples[*at].is_empty()
             && (is_of_format || mode == TableMode::Changes && is_of_products)
@@ -255,7 +285,10 @@ pub fn assign(
         let imported = fields.iter().copied().enumerate().filter(|(at, _)| is_imported(*at));
         record_tables::reader(columns, FieldColumns(imported.collect()), mode, None)
     };
-    let keys: Vec<&str> = (0..columns.len()).map(|at| columns.key(at)).collect();
+    // A whole code is money, and a preview may be logged.
+    if let Some(at) = plan.find(ColumnField::CardCode) {
+        survey.samples[at].iter_mut().for_each(|code| *code = format!("…{}", GiftCard::ending_of(code)));
+    }
     let column = |(at, samples): (ColumnIndex, Vec<String>)| AssignedColumn {
         name: shorten(columns.name(at), SAMPLE_CHARS_MAX),
         field: fields[at],
@@ -263,15 +296,16 @@ pub fn assign(
         is_imported: is_imported(at),
         samples,
     };
-    let has_cents = [ColumnField::Price, ColumnField::Total]
+    let has_cents = [ColumnField::Price, ColumnField::Total, ColumnField::Balance]
         .into_iter()
         .filter_map(|field| plan.find(field))
-        .any(|at| is_in_cents(keys[at]));
+        .any(|at| is_in_cents(columns.key(at)));
     Ok(Some(PlainTable {
         mode,
         is_remembered: false,
         columns: survey.samples.into_iter().enumerate().map(column).collect(),
-        header: xxh3_128(keys.join("\n").as_bytes()),
+        header: columns.hash,
+        was_list_of_changes,
         hints: NumberHints { stock: survey.stock, has_cents },
         is_doubtful: plan.is_doubtful,
         is_mode_open: plan.is_mode_open,
@@ -292,6 +326,8 @@ struct Assignment {
     model: Option<ColumnIndex>,
     /// A column that has the unit of the weight before it, unless it has that in which goods are sold.
     bare_unit: Option<ColumnIndex>,
+    /// Prices and stock that a list of changes reads only if they are assigned.
+    postponed: Vec<ColumnIndex>,
     is_doubtful: bool,
     is_mode_open: bool,
 }
@@ -305,6 +341,7 @@ impl Assignment {
             rivals: Vec::new(),
             model: None,
             bare_unit: None,
+            postponed: Vec::new(),
             is_doubtful: false,
             is_mode_open: false,
         };
@@ -346,11 +383,58 @@ impl Assignment {
         mode.is_possible(|field| self.has(field))
     }
 
+    fn has_only_changes(&self) -> bool {
+        self.allows(TableMode::Changes) && !self.allows(TableMode::Products)
+    }
+
+    /// Returns the assignment without the columns that `is_dropped` accepts, unless they are `given`.
+    fn without(&self, given: &Self, is_dropped: impl Fn(ColumnIndex) -> bool) -> Self {
+        let kept = |at: ColumnIndex| given.fields[at].or(self.fields[at].filter(|_| !is_dropped(at)));
+        Self { fields: (0..self.fields.len()).map(kept).collect(), ..self.clone() }
+    }
+
     /// Returns the assignment with the other columns, and the wanted mode or the most likely one.
     fn complete(&self, columns: &Columns, answers: &ImportAnswers) -> (Self, TableMode) {
-        if let Some(mode) = answers.mode {
+        let own_fields = [(ColumnField::Rating, TableMode::Reviews), (ColumnField::Balance, TableMode::GiftCards)];
+        let implied = own_fields.into_iter().find(|(field, _)| self.has(*field)).map(|(_, mode)| mode);
+        if let Some(mode) = answers.mode.or(implied) {
             return (self.proposed(columns, mode), mode);
         }
+
+        let (plan, mode) = self.most_likely(columns, answers);
+        if answers.map.is_some() {
+            // A program that assigns the columns of its list of changes does not expect that others are read.
+            let former = plan.without(self, |at| has_later_name(columns, at));
+            let is_list = mode == TableMode::Products && former.has_only_changes();
+            return if is_list { (self.named(columns, TableMode::Changes), TableMode::Changes) } else { (plan, mode) };
+        }
+
+        let is_certain = mode != TableMode::Customers && plan.allows(mode);
+        match self.other_contents(columns).filter(|_| !is_certain) {
+            Some(other) => (Self { is_mode_open: true, ..self.proposed(columns, other) }, other),
+            None => (plan, mode),
+        }
+    }
+
+    /// Returns the mode for reviews or for gift cards, if some columns are theirs. Both have e-mail addresses too.
+    fn other_contents(&self, columns: &Columns) -> Option<TableMode> {
+        let reviews = self.named(columns, TableMode::Reviews);
+        let has_product =
+            [ColumnField::Product, ColumnField::Sku, ColumnField::Title].into_iter().any(|field| reviews.has(field));
+        let has_text = reviews.has(ColumnField::Review) && reviews.has(ColumnField::Date);
+        if reviews.has(ColumnField::Rating) && (has_product || has_text) {
+            return Some(TableMode::Reviews);
+        }
+
+        let cards = self.named(columns, TableMode::GiftCards);
+        let customers = self.named(columns, TableMode::Customers);
+        let code = cards.find(ColumnField::CardCode)?;
+        let is_card = cards.has(ColumnField::Balance) || record_columns::is_card_code(columns.key(code));
+        let is_person = OF_PEOPLE.into_iter().any(|field| customers.has(field));
+        (is_card && !is_person).then_some(TableMode::GiftCards)
+    }
+
+    fn most_likely(&self, columns: &Columns, answers: &ImportAnswers) -> (Self, TableMode) {
         let modes =
             [TableMode::Orders, TableMode::Tracking, TableMode::Products, TableMode::Changes, TableMode::Customers];
         let mut named = modes.map(|mode| (self.named(columns, mode), mode));
@@ -372,6 +456,10 @@ impl Assignment {
             answers.map.is_none() && self.proposed(columns, TableMode::Products).has(ColumnField::Price);
         customers.is_mode_open |=
             answers.map.is_none() && orders.has(ColumnField::Total) && orders.has(ColumnField::PaymentMethod);
+        // Orders and parcels whose number has an unusual name have the addresses of their buyers.
+        let has_items =
+            (orders.has(ColumnField::Title) || orders.has(ColumnField::Sku)) && orders.has(ColumnField::Quantity);
+        customers.is_mode_open |= answers.map.is_none() && (has_items || orders.has(ColumnField::TrackingNo));
         // The files of carriers have dates and amounts too.
         orders.is_mode_open = answers.map.is_none()
             && parcels.allows(TableMode::Tracking)
@@ -400,6 +488,9 @@ impl Assignment {
         let mut plan = self.clone();
         if mode.is_about_goods() {
             plan.add_named(columns);
+            if mode == TableMode::Changes {
+                plan.postpone_later_names(columns, self);
+            }
             plan.add_regular_price(columns, self.has(ColumnField::Price), mode);
             if mode == TableMode::Products {
                 plan.add_sale(columns);
@@ -474,6 +565,22 @@ impl Assignment {
         }
         self.add_locations(columns);
         self.doubt_additions(columns, &is_given);
+    }
+
+    /// Leaves out the prices and the stock that release 0.9 does not read, if the list has others. A program
+    /// that sends it must not begin to change them.
+    fn postpone_later_names(&mut self, columns: &Columns, given: &Self) {
+        let former = self.without(given, |at| has_later_name(columns, at));
+        if !former.allows(TableMode::Changes) {
+            return;
+        }
+
+        for at in 0..columns.len() {
+            if former.fields[at].is_none() && matches!(self.fields[at], Some(ColumnField::Price | ColumnField::Stock)) {
+                self.fields[at] = None;
+                self.postponed.push(at);
+            }
+        }
     }
 
     /// Returns the first column without a field whose name `is_wanted` accepts.
@@ -619,7 +726,11 @@ impl Survey {
         let ignored = (0..columns.len())
             .filter(|at| plan.fields[*at].is_none_or(|field| !mode.imports(field)) || plan.bare_unit == Some(*at));
         let caveat = |at| Some(((at, Caveat::of(columns.key(at), mode, |field| plan.has(field))?), false));
-        survey.caveats = ignored.filter_map(caveat).collect();
+        survey.caveats = ignored.clone().filter_map(caveat).collect();
+        if mode == TableMode::Products && !plan.has(ColumnField::Product) {
+            // WooCommerce has the type in one of its first columns.
+            survey.caveats.extend(ignored.take(2).map(|at| ((at, Caveat::Variation), false)));
+        }
         survey
     }
 

@@ -16,7 +16,7 @@ pub use crate::amount::PriceTag;
 use crate::{
     problem::{ProblemCode, Problems},
     records::{ImportedCustomer, ImportedGiftCard, ImportedOrder, ImportedParcel, ImportedReview},
-    table::CellPlace,
+    table::{CellPlace, in_simplified},
 };
 
 /// The tax class of goods that a file marks as not taxed.
@@ -36,18 +36,19 @@ pub enum Visibility {
 impl Visibility {
     /// Returns the status that a word such as `active` or `Published` means.
     pub fn of(word: &str) -> Option<Self> {
-        match word.trim().to_lowercase().as_str() {
+        match in_simplified(word.trim().to_lowercase()).as_str() {
             "active" | "published" | "aktiv" | "veröffentlicht" | "actif" | "publié" | "activo" | "publicado"
             | "上架" | "在售" | "销售中" | "enabled" | "publish" | "live" | "online" | "visible" | "on sale"
             | "aktiviert" | "activé" | "en ligne" | "activa" | "已上架" | "出售中" | "已发布" | "启用" | "attivo"
-            | "pubblicato" | "公開" | "販売中" => Some(Self::Active),
+            | "pubblicato" | "公開" | "販売中" | "公开" | "上架中" | "ativo" | "actief" | "gepubliceerd"
+            | "aktywny" | "opublikowany" | "판매중" | "공개" => Some(Self::Active),
             "draft" | "proposed" | "rejected" | "unlisted" | "entwurf" | "brouillon" | "borrador" | "下架" | "草稿"
             | "仓库中" | "disabled" | "inactive" | "unpublished" | "offline" | "private" | "pending" | "hidden"
             | "inaktiv" | "deaktiviert" | "inactif" | "hors ligne" | "désactivé" | "inactivo" | "已下架" | "未上架"
-            | "禁用" | "停用" | "bozza" | "inattivo" | "非公開" | "下書き" => Some(Self::Draft),
-            "archived" | "archiviert" | "archivé" | "archivado" | "已归档" | "archiviato" | "廃止" => {
-                Some(Self::Archived)
-            }
+            | "禁用" | "停用" | "bozza" | "inattivo" | "非公開" | "下書き" | "rascunho" | "inativo" | "concept"
+            | "inactief" | "szkic" | "nieaktywny" | "비공개" | "판매중지" => Some(Self::Draft),
+            "archived" | "archiviert" | "archivé" | "archivado" | "已归档" | "archiviato" | "廃止" | "已封存"
+            | "arquivado" | "gearchiveerd" | "zarchiwizowany" => Some(Self::Archived),
             other => yes_or_no(other).map(|is_on| if is_on { Self::Active } else { Self::Draft }),
         }
     }
@@ -66,9 +67,9 @@ pub fn yes_or_no(word: &str) -> Option<bool> {
     let word = word.trim().trim_start_matches('\'').to_lowercase();
     match word.strip_suffix(".0").or(word.strip_suffix(",0")).unwrap_or(&word) {
         "1" | "true" | "yes" | "y" | "wahr" | "ja" | "vrai" | "oui" | "verdadero" | "sí" | "si" | "是" | "истина"
-        | "да" | "sì" | "vero" | "はい" => Some(true),
+        | "да" | "sì" | "vero" | "はい" | "sim" | "verdadeiro" | "waar" | "tak" | "prawda" | "예" => Some(true),
         "0" | "false" | "no" | "n" | "falsch" | "nein" | "faux" | "non" | "falso" | "否" | "ложь" | "нет"
-        | "いいえ" => Some(false),
+        | "いいえ" | "não" | "nao" | "nee" | "onwaar" | "nie" | "fałsz" | "아니오" | "아니요" => Some(false),
         _ => None,
     }
 }
@@ -411,6 +412,8 @@ pub struct ListedPrice {
     /// Units that an order must have at least.
     pub min_quantity: u32,
     pub price_minor: i64,
+    /// The id of its SKU in an export of Agora, if nobody has edited the price.
+    pub exported_sku: Option<agora_domain::SkuId>,
 }
 
 /// A price list as Agora has exported it. It is only needed in another shop.

@@ -29,6 +29,8 @@ pub enum Caveat {
     Direction,
     /// A second status keeps a product from sale.
     Status,
+    /// Rows are variants of the products in other rows, as in an export of WooCommerce.
+    Variation,
 }
 
 impl Caveat {
@@ -60,6 +62,7 @@ impl Caveat {
             Self::Refusal => !cell.is_empty() && yes_or_no(cell) != Some(false),
             Self::Direction => is_among(OUTGOING, &cell.to_lowercase()),
             Self::Status => yes_or_no(cell) == Some(false),
+            Self::Variation => cell == "variation",
         }
     }
 
@@ -73,6 +76,9 @@ impl Caveat {
             Self::Refusal => (ProblemCode::ColumnMatters, "only the column for marketing decides the consent"),
             Self::Direction => (ProblemCode::ColumnMatters, "each quantity is the whole stock, not a movement"),
             Self::Status => (ProblemCode::ColumnMatters, "only the column for the status decides what is on sale"),
+            Self::Variation => {
+                (ProblemCode::ColumnMatters, "each variation becomes a product. In WooCommerce, export all columns")
+            }
         };
         (code, format!("the column is not imported: {effect}"))
     }

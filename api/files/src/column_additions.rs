@@ -7,7 +7,7 @@ use crate::{
 };
 
 const BRACKETS: [char; 6] = ['(', ')', '[', ']', '【', '】'];
-const TAXES: &[&str] = &["vat", "tax", "taxes", "gst", "mwst", "ust", "steuer", "tva", "iva", "impuestos"];
+const TAXES: &[&str] = &["vat", "tax", "taxes", "gst", "mwst", "ust", "steuer", "tva", "iva", "impuestos", "btw"];
 #[rustfmt::skip]
 const REMARKS: &[&str] = &[
     "incl", "including", "included", "inc", "excl", "excluding", "excluded", "ex", "exc", "with", "without", "net", "gross", "retail",
@@ -16,6 +16,7 @@ const REMARKS: &[&str] = &[
     "含税", "不含税", "未税", "含税价", "零售", "零售价", "净重", "毛重", "必填", "选填", "税込", "税抜",
     "per", "pro", "je", "par", "por", "in", "en",
     "inclusa", "esclusa", "ivato", "lordo", "vendita", "税込み", "税抜き", "税別", "必須",
+    "com", "sem", "met", "zonder", "z", "bez", "필수",
 ];
 #[rustfmt::skip]
 const AVAILABLE: &[&str] = &[
@@ -27,7 +28,7 @@ const MULTIPLES: &[&str] = &[
     "p", "c", "¢", "k", "hundred", "hundreds", "thousand", "thousands", "million", "millions", "tausend", "tsd", "teur", "mio", "mille",
     "milliers", "mil", "miles", "dozen", "dozens", "cases", "boxes", "cartons", "packs", "pallets", "dutzend", "kartons", "kisten",
     "paletten", "vpe", "caisses", "palettes", "cajas", "stone", "t",
-    "migliaia", "cartoni", "confezioni", "ケース", "ダース",
+    "migliaia", "cartoni", "confezioni", "ケース", "ダース", "tys", "천원", "만원", "박스",
 ];
 const CHINESE_MULTIPLES: [char; 8] = ['角', '百', '千', '万', '萬', '箱', '打', '吨'];
 

@@ -168,7 +168,7 @@ fn first<const N: usize>(types: [(bool, &'static str, &'static str); N]) -> Othe
 fn binary_type(start: &[u8]) -> OtherType {
     let has = |at: usize, mark: &[u8]| start.get(at..).is_some_and(|rest| rest.starts_with(mark));
     let picture = ("a picture", "import a table, and add pictures on the pages of the products");
-    let types: [(usize, &[u8], (&str, &str)); 18] = [
+    let types: [(usize, &[u8], (&str, &str)); 20] = [
         (
             0,
             b"\xd0\xcf\x11\xe0",
@@ -177,6 +177,8 @@ fn binary_type(start: &[u8]) -> OtherType {
                 "open it and save it as XLSX or CSV, without a password",
             ),
         ),
+        (0, b"\xff\xfe\0\0", ("a text in UTF-32", "save it as UTF-8")),
+        (0, b"\0\0\xfe\xff", ("a text in UTF-32", "save it as UTF-8")),
         (0, b"%PDF", ("a PDF", EXPORT)),
         (0, b"{\\rtf", ("an RTF document", COPY)),
         (0, b"7z\xbc\xaf\x27\x1c", ("a 7z archive", UNPACK)),
@@ -203,11 +205,18 @@ pub fn refuse_other_texts(start: &str) -> Result<(), FileError> {
     let text = start.trim_start().to_lowercase();
     let has = |marks: &[&str]| marks.iter().any(|mark| text.contains(mark));
     let is_markup = text.starts_with('<') && !has(&["<rss", "<feed", "<item", "<entry"]);
-    if text.starts_with('[') {
+    // The title of a table, and the names of its columns, can be in brackets too.
+    let first_item = text.strip_prefix('[').map(str::trim_start);
+    if first_item.is_some_and(|item| item.is_empty() || item.starts_with(['{', '[', '"', ']'])) {
         return Err(FileError::Json);
     }
     let is_page = is_markup && has(&["<!doctype html", "<html", "<table", "<meta "]);
     refuse(first([
+        (
+            text.starts_with('<') && has(&["wordpress.org/export/", "wordpress extended rss"]),
+            "WordPress's export of a site",
+            "export the products as CSV on WooCommerce's page Products",
+        ),
         (is_markup && has(&["<workbook", "progid=\"excel.sheet\""]), "an Excel 2003 XML workbook", SAVE),
         (is_markup && has(&["<office:document"]), "an OpenDocument file", SAVE),
         (is_page || text.starts_with("mime-version:"), "a web page, even if its name ends in .xls", SAVE),

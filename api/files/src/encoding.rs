@@ -11,8 +11,8 @@ use std::{
 };
 
 use encoding_rs::{
-    BIG5, CoderResult, DecoderResult, EUC_KR, Encoding, GB18030, SHIFT_JIS, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1251,
-    WINDOWS_1252,
+    BIG5, CoderResult, DecoderResult, EUC_KR, Encoding, GB18030, SHIFT_JIS, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1250,
+    WINDOWS_1251, WINDOWS_1252,
 };
 
 use crate::{OpenFile, error::FileError};
@@ -54,6 +54,7 @@ impl TextEncoding {
             "gb18030" | "GBK" => "Chinese, simplified",
             "Big5" => "Chinese, traditional",
             "windows-1252" => "Western European",
+            "windows-1250" => "Central European",
             "windows-1251" => "Cyrillic",
             "EUC-KR" => "Korean",
             "Shift_JIS" => "Japanese",
@@ -145,7 +146,11 @@ fn compare(sample: &[u8]) -> Detected {
     let letters = Letters::count(sample);
     let likely = letters.encoding();
     let mut choices = vec![likely];
-    choices.extend([GB18030, WINDOWS_1252, WINDOWS_1251, BIG5, EUC_KR, SHIFT_JIS].iter().filter(|one| **one != likely));
+    choices.extend(
+        [GB18030, WINDOWS_1252, WINDOWS_1251, BIG5, EUC_KR, SHIFT_JIS, WINDOWS_1250]
+            .iter()
+            .filter(|one| **one != likely),
+    );
     // UTF-8 with a few damaged characters, for example because a program cut a text at a fixed length.
     let lossy = String::from_utf8_lossy(sample);
     let damaged = lossy.matches('\u{fffd}').count();

@@ -36,6 +36,13 @@ pub enum FileError {
     )]
     NoHeader { rows: usize, start: String },
     #[error(
+        "no header row found, because the first {rows} rows have one cell each: separate the cells with commas, \
+         semicolons or tabs, and put no whole row in quotation marks. The file begins with: {start}"
+    )]
+    OneColumn { rows: usize, start: String },
+    #[error("the file has only one row: it needs a row with the names of the columns, and rows with values below it")]
+    OneRow,
+    #[error(
         "line {line}: a quotation mark opens a cell that is never closed: add the closing one, or write \"\" for a quotation mark inside a text"
     )]
     OpenQuote { line: u64 },

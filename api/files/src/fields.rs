@@ -13,7 +13,9 @@ use crate::{
         addition_words, counts_pieces, is_available, is_currency, is_harmless, is_weight_unit, split_addition,
     },
     delimited::CELLS_MAX,
+    feed_attributes::feed_attribute,
     further_names,
+    later_names::later_names,
     shelf::WeightUnit,
 };
 
@@ -68,7 +70,7 @@ const QUANTITY: &[&str] = &[
 #[rustfmt::skip]
 pub const WEIGHTS: &[&str] = &[
     "weight", "gewicht", "poids", "peso", "重量",
-    "重さ",
+    "重さ", "waga", "무게", "중량",
 ];
 #[rustfmt::skip]
 const CATEGORIES: &[&str] = &[
@@ -128,6 +130,7 @@ const PURCHASE: &[&str] = &[
     "purchase", "purchasing", "cost", "buy", "buying", "supplier", "wholesale", "ek", "einkauf", "einkaufspreis", "achat", "coût",
     "compra", "coste", "costo", "进价", "进货", "进货价", "成本", "成本价", "采购", "采购价", "批发", "批发价",
     "acquisto", "ingrosso", "fornitore", "仕入", "仕入価格", "原価", "卸", "卸価格",
+    "custo", "inkoop", "inkoopprijs", "zakupu", "hurtowa", "원가", "매입가",
 ];
 #[rustfmt::skip]
 const OPTIONS: &[&str] = &[
@@ -217,6 +220,15 @@ pub enum ColumnField {
     ShippingMethod,
     Carrier,
     TrackingNo,
+    /// An attribute of the product, with the name of the column.
+    Attribute,
+    Rating,
+    ReviewTitle,
+    Review,
+    Reply,
+    CardCode,
+    Balance,
+    Expires,
     Shipping(AddressPart),
     Billing(AddressPart),
     Ignore,
@@ -263,7 +275,7 @@ impl AddressPart {
 
 impl ColumnField {
     #[rustfmt::skip]
-    pub const ALL: [Self; 97] = [
+    pub const ALL: [Self; 105] = [
         Self::Sku, Self::Title, Self::Price, Self::SalePrice, Self::SaleFrom, Self::SaleUntil,
         Self::Stock, Self::Location, Self::Currency, Self::Barcode, Self::Description, Self::WeightG,
         Self::WeightKg, Self::WeightLb, Self::WeightOz, Self::WeightJin, Self::WeightUnit,
@@ -286,6 +298,7 @@ impl ColumnField {
         Self::Cost, Self::CompareAt, Self::Content, Self::ContentBase, Self::SeoTitle, Self::SeoDescription,
         Self::PictureTexts, Self::CountsStock, Self::InStock, Self::Backorders, Self::Taxable, Self::TaxClass,
         Self::Level, Self::Blocked, Self::TaxExempt,
+        Self::Attribute, Self::Rating, Self::ReviewTitle, Self::Review, Self::Reply, Self::CardCode, Self::Balance, Self::Expires,
     ];
 
     /// Returns its name in a [`ColumnMap`], and the usual names of its column in a table of goods, in
@@ -362,6 +375,14 @@ impl ColumnField {
             Self::ShippingMethod => ("shipping_method", &[]),
             Self::Carrier => ("carrier", &[]),
             Self::TrackingNo => ("tracking_no", &[]),
+            Self::Attribute => ("attribute", &[]),
+            Self::Rating => ("rating", &[]),
+            Self::ReviewTitle => ("review_title", &[]),
+            Self::Review => ("review", &[]),
+            Self::Reply => ("reply", &[]),
+            Self::CardCode => ("card_code", &[]),
+            Self::Balance => ("balance", &[]),
+            Self::Expires => ("expires", &[]),
             Self::Shipping(part) => (part.names()[0], &[]),
             Self::Billing(part) => (part.names()[1], &[]),
             Self::Ignore => ("ignore", &[]),
@@ -372,6 +393,15 @@ impl ColumnField {
         self.names().0
     }
 
+    /// Returns the usual names of its column in all languages, in order of preference.
+    pub(crate) fn usual_names(self) -> impl Iterator<Item = &'static str> {
+        self.names().1.iter().copied().chain(later_names(self.name()))
+    }
+
+    fn rank_of(self, name: &str) -> Option<usize> {
+        self.usual_names().position(|usual| usual == name)
+    }
+
     pub(crate) fn weight_unit(self) -> Option<WeightUnit> {
         WeightUnit::of(self.name().strip_prefix("weight_")?)
     }
@@ -379,12 +409,15 @@ impl ColumnField {
     /// Returns whether a table cannot have both fields.
     pub(crate) fn excludes(self, other: Self) -> bool {
         let is_weight = |field: Self| field.weight_unit().is_some();
-        self == other && !matches!(self, Self::Option | Self::Ignore) || is_weight(self) && is_weight(other)
+        self == other && !matches!(self, Self::Option | Self::Attribute | Self::Ignore)
+            || is_weight(self) && is_weight(other)
     }
 
     /// Returns the field of a column with a usual name, and the rank of this name: 0 is preferred.
     pub(crate) fn named(key: &str) -> Option<(Self, usize)> {
-        if let Some((base, "(必填)" | "(选填)" | "(必須)" | "(required)" | "(optional)")) = split_addition(key) {
+        if let Some((base, "(必填)" | "(选填)" | "(必須)" | "(필수)" | "(required)" | "(optional)")) =
+            split_addition(key)
+        {
             return Self::named(base);
         }
         if is_price(key) {
@@ -398,19 +431,20 @@ impl ColumnField {
             return Self::ALL.into_iter().find(|field| field.weight_unit() == Some(unit)).map(|field| (field, 0));
         }
         if let Some((base, addition)) = split_addition(key)
-            && let Some(rank) = QUANTITY.iter().position(|name| *name == base)
+            && let Some(rank) = Self::Stock.rank_of(base)
             && (counts_pieces(addition) || is_available(addition))
         {
-            return Some((Self::Stock, QUANTITY.len() + rank));
+            return Some((Self::Stock, Self::Stock.usual_names().count() + rank));
         }
-        Self::ALL.into_iter().find_map(|field| Some((field, field.names().1.iter().position(|name| *name == key)?)))
+        let usual = Self::ALL.into_iter().find_map(|field| Some((field, field.rank_of(key)?)));
+        usual.or_else(|| feed_attribute(key).map(|_| (Self::Attribute, 0)))
     }
 
     /// Returns the field of a price, a stock or a weight whose name has an addition in brackets.
     pub(crate) fn before_addition(key: &str) -> Option<Self> {
         let (base, _) = split_addition(key)?;
-        let fields = [(Self::Price, PRICE), (Self::Stock, QUANTITY), (Self::WeightG, WEIGHTS)];
-        fields.into_iter().find(|(_, names)| names.contains(&base)).map(|(field, _)| field)
+        let field = [Self::Price, Self::Stock].into_iter().find(|field| field.rank_of(base).is_some());
+        field.or(WEIGHTS.contains(&base).then_some(Self::WeightG))
     }
 
     /// Returns the addition to the name of a column with this field, if it may be an unknown unit.
@@ -429,7 +463,7 @@ impl ColumnField {
     /// Returns the field that a word in an unusual name suggests, such as `list_price`.
     pub(crate) fn suggested(key: &str) -> Option<Self> {
         let fields = [Self::Price, Self::Stock, Self::Barcode, Self::Description, Self::Sku, Self::Title];
-        let found = fields.into_iter().find(|field| has_word(key, field.names().1))?;
+        let found = fields.into_iter().find(|field| has_word(key, &Vec::from_iter(field.usual_names())))?;
         (!is_purchase(key)).then_some(found)
     }
 }
@@ -449,7 +483,8 @@ fn has_word(key: &str, words: &[&str]) -> bool {
 fn is_price(key: &str) -> bool {
     let base = key.trim_end_matches(')').rsplit_once(['(', ' ']).map_or("", |(base, _)| base);
     let base = base.trim().trim_end_matches(" in").trim_end_matches(" en");
-    PRICE.contains(&key) || PRICE.contains(&base) && (key.ends_with(')') || currency_in(key).is_some())
+    let is_usual = |name: &str| ColumnField::Price.rank_of(name).is_some();
+    is_usual(key) || is_usual(base) && (key.ends_with(')') || currency_in(key).is_some())
 }
 
 /// Returns the currency at the end of the name of a column, or in its brackets.
@@ -474,7 +509,7 @@ pub fn is_purchase(key: &str) -> bool {
 
 /// What a plain table does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
-#[serde(rename_all = "lowercase")]
+#[serde(rename_all = "snake_case")]
 #[schemars(inline)]
 pub enum TableMode {
     /// Creates the products that the shop does not have.
@@ -487,10 +522,15 @@ pub enum TableMode {
     Orders,
     /// Adds tracking numbers to orders.
     Tracking,
+    /// Adds reviews that another shop has collected.
+    Reviews,
+    /// Adds gift cards that buyers have already.
+    GiftCards,
 }
 
 impl TableMode {
-    pub const ALL: [Self; 5] = [Self::Products, Self::Changes, Self::Customers, Self::Orders, Self::Tracking];
+    pub const ALL: [Self; 7] =
+        [Self::Products, Self::Changes, Self::Customers, Self::Orders, Self::Tracking, Self::Reviews, Self::GiftCards];
 
     pub fn is_about_goods(self) -> bool {
         matches!(self, Self::Products | Self::Changes)
@@ -503,6 +543,8 @@ impl TableMode {
             Self::Customers => "customers",
             Self::Orders => "orders",
             Self::Tracking => "tracking",
+            Self::Reviews => "reviews",
+            Self::GiftCards => "gift_cards",
         }
     }
 
@@ -518,12 +560,24 @@ impl TableMode {
                 has(OrderNo) && has(Date) && (has(Total) || has_items)
             }
             Self::Tracking => has(OrderNo) && has(TrackingNo),
+            Self::Reviews => {
+                has(ColumnField::Rating) && has(Date) && (has(ColumnField::Product) || has(Sku) || has(Title))
+            }
+            Self::GiftCards => has(ColumnField::CardCode) && has(ColumnField::Balance),
         }
     }
 
     /// Returns whether this mode reads the column with a field.
     pub fn imports(self, field: ColumnField) -> bool {
         use ColumnField as F;
+        let is_shared = match self {
+            Self::Reviews => [F::Product, F::Sku, F::Title, F::Name, F::Email, F::Date, F::Status, F::Pictures, F::Id]
+                .contains(&field),
+            Self::GiftCards => {
+                [F::Currency, F::Email, F::Note, F::Status, F::Blocked, F::CancelledAt, F::Id].contains(&field)
+            }
+            Self::Products | Self::Changes | Self::Customers | Self::Orders | Self::Tracking => false,
+        };
         let modes: &[Self] = match field {
             F::Sku | F::Price | F::Currency => &[Self::Products, Self::Changes, Self::Orders],
             F::Stock | F::Location => &[Self::Products, Self::Changes],
@@ -556,6 +610,7 @@ impl TableMode {
             | F::Backorders
             | F::Taxable
             | F::TaxClass
+            | F::Attribute
             | F::Option => &[Self::Products],
             F::Marketing | F::SmsMarketing | F::Level | F::Blocked | F::TaxExempt => &[Self::Customers],
             F::Id
@@ -588,15 +643,17 @@ impl TableMode {
             | F::PaymentReference
             | F::ShippingMethod => &[Self::Orders],
             F::OrderNo | F::Carrier | F::TrackingNo => &[Self::Orders, Self::Tracking],
+            F::Rating | F::ReviewTitle | F::Review | F::Reply => &[Self::Reviews],
+            F::CardCode | F::Balance | F::Expires => &[Self::GiftCards],
             F::Ignore => &[],
         };
-        modes.contains(&self)
+        is_shared || modes.contains(&self)
     }
 }
 
 /// The text is not the name of a mode.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("not a mode: expected products, changes, customers, orders or tracking")]
+#[error("not a mode: expected products, changes, customers, orders, tracking, reviews or gift_cards")]
 pub struct BadTableMode;
 
 impl FromStr for TableMode {
@@ -656,6 +713,14 @@ pub fn title_stem<'a>(title: &str, options: impl Iterator<Item = &'a str>) -> St
 mod tests {
     use super::*;
     use crate::table::key;
+
+    #[test]
+    fn usual_names_keep_their_field_in_simplified_characters() {
+        for name in ColumnField::ALL.into_iter().flat_map(ColumnField::usual_names) {
+            let [written, compared] = [name, &key(name)].map(|name| ColumnField::named(name).map(|(field, _)| field));
+            assert_eq!(written, compared, "{name}");
+        }
+    }
 
     #[test]
     fn names_of_price_columns_may_contain_a_currency() {

@@ -1,4 +1,4 @@
-//! Columns that mean the same in every format: costs, contents, texts for search engines and metafields.
+//! Columns that mean the same in every format: costs, contents, texts for search engines, attributes and metafields.
 //!
 //! Their cells are kept by row, and are added once the format has made its products or customers.
 
@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, HashMap};
 
 use agora_domain::{
     Currency, Money,
-    catalogue::{CompareAtKind, ContentMeasure, SEO_DESCRIPTION_CHARS_MAX},
+    catalogue::{ATTRIBUTES_MAX, CompareAtKind, ContentMeasure, SEO_DESCRIPTION_CHARS_MAX},
     command::NAME_CHARS_MAX,
     fields::{FIELDS_MAX, FieldAccess, FieldOwner, OwnField},
 };
@@ -18,6 +18,7 @@ use crate::{
     contacts::{FieldColumns, FieldRow},
     copies::TEXT_BYTES,
     delimited::Record,
+    feed_attributes::{CONDITION, feed_attribute, feed_value},
     fields::{ColumnField as Field, TableMode, currency_in},
     further_names::is_recommended_price,
     needed_fields::text_field,
@@ -38,18 +39,24 @@ const FIELDS: [Field; 7] = [
 /// Parts of the templates from which plug-ins of WordPress make the texts for search engines.
 const PLACEHOLDERS: [&str; 7] = ["%%", "%title%", "%sep%", "%excerpt%", "#post_", "#site_", "#separator"];
 
+/// How WooCommerce begins the name of a column of metafields, in several languages.
+const META_LABELS: [&str; 9] = ["Meta", "meta", "Méta", "Metadado", "Metadados", "Pola", "元数据", "メタ", "메타"];
+
 pub struct FurtherColumns {
     /// The position in the file of each of `columns`.
     positions: Vec<ColumnIndex>,
     columns: Columns,
     fields: FieldColumns,
     metafields: Vec<(ColumnIndex, OwnField)>,
+    /// Columns of attributes, with the names of these.
+    attributes: Vec<(ColumnIndex, String)>,
     rows: HashMap<u64, Record>,
 }
 
 /// Returns the fields for a column of metafields. Those of WordPress that begin with `_` are private to plug-ins.
 fn metafields(name: &str, mode: TableMode) -> Vec<OwnField> {
-    let of_wordpress = ["Meta:", "meta:"].into_iter().find_map(|start| name.strip_prefix(start)).map(str::trim);
+    let of_wordpress = name.split_once([':', '：']).filter(|(start, _)| META_LABELS.contains(&start.trim()));
+    let of_wordpress = of_wordpress.map(|(_, label)| label.trim());
     let of_shopify = |mark: &str| name.split_once(mark).map(|(label, _)| label);
     let (label, owners): (_, &[FieldOwner]) = match mode {
         TableMode::Customers => (of_shopify(" (customer.metafields."), &[FieldOwner::Customer]),
@@ -59,6 +66,20 @@ fn metafields(name: &str, mode: TableMode) -> Vec<OwnField> {
     };
     let Some(label) = label.filter(|label| !label.starts_with('_')) else { return Vec::new() };
     owners.iter().map(|on| text_field(*on, label, name, FieldAccess::Staff)).collect()
+}
+
+/// Takes the columns of attributes, and returns them with the names of these.
+fn attribute_columns(columns: &mut Columns, table: Option<&PlainTable>) -> Vec<(ColumnIndex, String)> {
+    let Some(table) = table else {
+        return columns.take_all(|key, _| feed_attribute(key).map(str::to_owned));
+    };
+
+    let assigned = (0..columns.len()).filter(|at| table.columns[*at].field == Field::Attribute);
+    let named = |at: ColumnIndex| match feed_attribute(columns.key(at)).unwrap_or(columns.name(at)) {
+        "" => (at, format!("Column {}", at + 1)),
+        name => (at, one_line(name).chars().take(PROPERTY_CHARS_MAX).collect()),
+    };
+    assigned.map(named).collect()
 }
 
 impl FurtherColumns {
@@ -75,6 +96,14 @@ impl FurtherColumns {
             positions.extend(found);
         }
 
+        let mut attributes = Vec::new();
+        if mode == TableMode::Products {
+            for (at, name) in attribute_columns(columns, table) {
+                attributes.push((positions.len(), name));
+                positions.push(at);
+            }
+        }
+
         let mut own = Vec::new();
         let mut room = if table.is_some() { 0 } else { FIELDS_MAX };
         let taken = columns.take_all(|_, name| {
@@ -88,7 +117,7 @@ impl FurtherColumns {
         }
 
         let names: Vec<String> = positions.iter().map(|at| columns.name(*at).to_owned()).collect();
-        Self { positions, columns: Columns::new(&names), fields, metafields: own, rows: HashMap::new() }
+        Self { positions, columns: Columns::new(&names), fields, metafields: own, attributes, rows: HashMap::new() }
     }
 
     /// Returns the columns of the file that have amounts of money.
@@ -100,7 +129,8 @@ impl FurtherColumns {
         let Record { row, line, .. } = *cells.record;
         let kept =
             Record { row, line, cells: self.positions.iter().map(|at| cells.text(Some(*at)).to_owned()).collect() };
-        if !kept.is_blank() && shelf.copies.add(self.metafields.len() * TEXT_BYTES / 2) {
+        let names_bytes: usize = self.attributes.iter().map(|(_, name)| name.len() + TEXT_BYTES).sum();
+        if !kept.is_blank() && shelf.copies.add(self.metafields.len() * TEXT_BYTES / 2 + names_bytes) {
             self.rows.insert(row, kept);
         }
     }
@@ -138,6 +168,10 @@ impl FurtherColumns {
             product.field_cells.extend(self.values(&mut row, FieldOwner::Product));
         }
 
+        for (at, name) in &self.attributes {
+            self.add_attribute(product, *at, name, shelf);
+        }
+
         // A row that has only the product has the defaults of its variants.
         let defaults = Some(product.row).filter(|row| product.variants.iter().all(|variant| variant.row != *row));
         let has_product_fields = self.metafields.iter().any(|(_, field)| field.on == FieldOwner::Product);
@@ -149,6 +183,42 @@ impl FurtherColumns {
                     variant.field_cells.extend(self.values(&mut row, FieldOwner::Variant));
                 }
             }
+        }
+    }
+
+    /// Gives a product the value that its rows have in a column. An attribute is that of all its variants.
+    fn add_attribute(&self, product: &mut ImportedProduct, at: ColumnIndex, name: &str, shelf: &mut Shelf) {
+        let others = product.variants.iter().map(|variant| variant.row).filter(|row| *row != product.row);
+        let mut found = Vec::new();
+        for record in [product.row].into_iter().chain(others).filter_map(|row| self.rows.get(&row)) {
+            let cells = Cells { columns: &self.columns, record };
+            let value = feed_value(name, one_line(&shelf.text(&cells, Some(at))));
+            found.extend((!value.is_empty()).then(|| (cells.place(Some(at)), value)));
+        }
+
+        // Without a condition, feeds call goods new.
+        found.sort_by_key(|(_, value)| name == CONDITION && value == "new");
+        let Some((place, value)) = found.first() else { return };
+        if let Some((other, _)) = found.iter().find(|(_, other)| other != value) {
+            let effect = if name == CONDITION { format!("all are {value}") } else { "it is left out".to_owned() };
+            let message = format!("the variants differ, but a product has one value for all: {effect}");
+            shelf.problems.change(other, ProblemCode::NotSupported, message);
+            if name != CONDITION {
+                return;
+            }
+        }
+
+        if value.chars().count() > PROPERTY_CHARS_MAX || product.attributes.len() >= ATTRIBUTES_MAX {
+            let message = format!(
+                "a product has at most {ATTRIBUTES_MAX} attributes with {PROPERTY_CHARS_MAX} characters: this one is left out"
+            );
+            return shelf.problems.change(place, ProblemCode::TextTooLong, message);
+        }
+
+        let replaced = product.attributes.insert(name.to_owned(), value.clone());
+        if let Some(replaced) = replaced.filter(|replaced| !replaced.eq_ignore_ascii_case(value)) {
+            let message = format!("a product has one {name}: {replaced} from another column is left out");
+            shelf.problems.change(place, ProblemCode::NotSupported, message);
         }
     }
 

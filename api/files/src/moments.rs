@@ -14,14 +14,15 @@ use crate::{
 
 /// Maximum length of a date with its time, in bytes.
 const TEXT_BYTES_MAX: usize = 80;
-/// Beginnings of the names of the months in English, German, French, Spanish and Italian.
+/// Beginnings of the names of the months in English, German, French, Spanish, Italian, Portuguese, Dutch and Polish.
 #[rustfmt::skip]
 const MONTHS: [&[&str]; 12] = [
-    &["jan", "ene", "gen"], &["feb", "fév", "fev"], &["mar", "mär", "mrz"], &["apr", "avr", "abr"], &["may", "mai", "mag"], &["jun", "juin", "giu"],
-    &["jul", "juil", "lug"], &["aug", "aoû", "aou", "ago"], &["sep", "set"], &["oct", "okt", "ott"], &["nov"], &["dec", "dez", "déc", "dic"],
+    &["jan", "ene", "gen", "sty"], &["feb", "fév", "fev", "lut"], &["mar", "mär", "mrz", "maa", "mrt"], &["apr", "avr", "abr", "kwi"], &["may", "mai", "mag", "mei", "maj"],
+    &["jun", "juin", "giu", "cze"], &["jul", "juil", "lug", "lip"], &["aug", "aoû", "aou", "ago", "sie"], &["sep", "set", "wrz"],
+    &["oct", "okt", "ott", "out", "paź"], &["nov", "lis"], &["dec", "dez", "déc", "dic", "gru"],
 ];
-const FILLERS: [&str; 16] =
-    ["t", "at", "st", "nd", "rd", "th", "um", "er", "à", "de", "a", "las", "年", "月", "日", "号"];
+const FILLERS: [&str; 19] =
+    ["t", "at", "st", "nd", "rd", "th", "um", "er", "à", "de", "a", "las", "年", "月", "日", "号", "년", "월", "일"];
 
 /// How the dates of a file are read.
 #[derive(Clone, Debug)]

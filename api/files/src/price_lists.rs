@@ -81,7 +81,11 @@ impl Catalogue {
             let (from, until) = (sale.from.clone(), sale.until.clone());
             let terms = PriceTerms { from, until, is_sale: true, ..PriceTerms::default() };
             let (row, line, sku_code, price) = (variant.row, variant.line, variant.sku_code.clone(), sale.price.0);
-            add(terms, price.currency, ListedPrice { row, line, sku_code, min_quantity: 1, price_minor: price.minor });
+            add(
+                terms,
+                price.currency,
+                ListedPrice { row, line, sku_code, min_quantity: 1, price_minor: price.minor, exported_sku: None },
+            );
         }
         for row in self.prices.iter().filter(|row| row.list.is_some()) {
             let price = ListedPrice {
@@ -90,6 +94,7 @@ impl Catalogue {
                 sku_code: row.sku_code.clone(),
                 min_quantity: row.min_quantity,
                 price_minor: row.price.0.minor,
+                exported_sku: None,
             };
             add(row.terms.clone(), row.price.0.currency, price);
         }
@@ -136,10 +141,8 @@ impl Catalogue {
 }
 
 impl ImportedPriceList {
-    /// Returns the list that a shop gets: with all that was exported if it is new there, and
-    /// otherwise with the edited prices only.
-    pub fn for_shop(&self, is_new: bool) -> Self {
-        let exported = self.exported.clone().filter(|_| is_new);
+    /// Returns the list that a shop gets: the edited prices, and `exported`, the part of the export that it lacks.
+    pub fn for_shop(&self, exported: Option<ExportedPriceList>) -> Self {
         let prices = self.prices.iter().chain(exported.iter().flat_map(|list| &list.prices)).cloned().collect();
         Self { terms: self.terms.clone(), currency: self.currency, prices, exported }
     }
@@ -317,7 +320,7 @@ mod tests {
     fn list(terms: PriceTerms, count: usize) -> ImportedPriceList {
         let price = |number: usize| {
             let (row, sku_code) = (number as u64 + 1, number.to_string());
-            ListedPrice { row, line: row, sku_code, min_quantity: 1, price_minor: 900 }
+            ListedPrice { row, line: row, sku_code, min_quantity: 1, price_minor: 900, exported_sku: None }
         };
         ImportedPriceList { terms, currency: Currency::CNY, prices: (1..=count).map(price).collect(), exported: None }
     }

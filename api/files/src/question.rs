@@ -133,6 +133,8 @@ pub fn about_mode(mode: TableMode, is_open: bool) -> Question {
         (TableMode::Customers, "add customers", "each row is one customer"),
         (TableMode::Orders, "add past orders", "they move no stock and no money"),
         (TableMode::Tracking, "add tracking numbers", "each row names an order of this shop"),
+        (TableMode::Reviews, "add reviews", "each row names a product of this shop"),
+        (TableMode::GiftCards, "add gift cards", "buyers can pay with their balances"),
     ];
 
     let choice = |(mode, label, preview): (TableMode, &str, &str)| AnswerChoice {

@@ -1,5 +1,5 @@
-//! The usual names of the columns of customers, orders and tracking numbers: those of other programs, and
-//! those in English, German, French, Spanish, Italian, Chinese and Japanese.
+//! The usual names of the columns of tables that are not about goods: those of other programs, and
+//! those in the languages of the storefront.
 //!
 //! Names are compared by their words, so `billing_city` and `Billing City` are the same. Each list is
 //! in order of preference, and separated by `|`.
@@ -10,7 +10,7 @@ use agora_domain::fulfilment::CarrierCode;
 
 use crate::{
     fields::{AddressPart as Part, ColumnField as Field, TableMode, currency_in},
-    table::{ColumnIndex, Columns},
+    table::{ColumnIndex, Columns, in_simplified},
 };
 
 #[rustfmt::skip]
@@ -112,24 +112,92 @@ const ORDERS: &[(Field, &str)] = &[
     (Field::ShippingMethod, "shipping method title|shipping method|versandart|mode de livraison|método de envío|配送方式|\
         metodo di spedizione|配送方法"),
 ];
+/// Names in Portuguese, Dutch, Polish, Korean and the Chinese of Taiwan, for customers and orders.
+#[rustfmt::skip]
+const MORE_SHARED: &[(Field, &str)] = &[
+    (Field::Email, "endereço de e mail|e mailadres|emailadres|adres e mail|adres email|이메일|电子信箱|信箱"),
+    (Field::Phone, "telefone|telemóvel|celular|telefoon|telefoonnummer|mobiel|numer telefonu|전화번호|휴대폰|휴대폰번호|연락처|行动电话"),
+    (Field::Name, "nome completo|nome do cliente|klantnaam|klant|naam|imię i nazwisko|klient|이름|성명|고객명|주문자명|订购人"),
+    (Field::FirstName, "primeiro nome|voornaam|imię|imie"),
+    (Field::LastName, "apelido|sobrenome|achternaam|nazwisko"),
+    (Field::Note, "observações|opmerking|uwagi|메모|비고"),
+    (Field::Shipping(Part::Name), "destinatário|ontvanger|odbiorca|수령인|수취인명"),
+];
+#[rustfmt::skip]
+const MORE_CUSTOMERS: &[(Field, &str)] = &[
+    (Field::Id, "klantnummer|numer klienta|회원번호"),
+    (Field::Marketing, "nieuwsbrief|이메일 수신동의|电子报"),
+    (Field::Status, "ativo|actief|aktywny|상태"),
+    (Field::Blocked, "geblokkeerd|zablokowany|차단"),
+    (Field::Level, "klantgroep|grupa|회원등급"),
+    (Field::Date, "data de registo|data de cadastro|registratiedatum|data rejestracji|가입일"),
+];
+#[rustfmt::skip]
+const MORE_ORDERS: &[(Field, &str)] = &[
+    (Field::OrderNo, "número da encomenda|número do pedido|ordernummer|numer zamówienia|nr zamówienia|주문번호"),
+    (Field::TrackingNo, "código de rastreio|código de rastreamento|número de seguimento|track & trace|numer przesyłki|송장번호|운송장번호|托运单号"),
+    (Field::Carrier, "transportadora|vervoerder|przewoźnik|kurier|택배사"),
+    (Field::Date, "data da encomenda|data do pedido|besteldatum|orderdatum|data zamówienia|주문일시|주문일|주문일자|订购日期"),
+    (Field::Status, "estado da encomenda|status do pedido|bestelstatus|status zamówienia|주문상태"),
+    (Field::Quantity, "quantidade|aantal|ilość|수량"),
+    (Field::Discount, "desconto|korting|rabat|할인금액"),
+    (Field::ShippingFee, "portes|frete|verzendkosten|koszt dostawy|koszt wysyłki|배송비"),
+    (Field::Tax, "imposto|btw|podatek|부가세"),
+    (Field::Total, "valor total|totaal|totaalbedrag|wartość zamówienia|razem|총 결제금액|결제금액|합계|合计|总计"),
+    (Field::Refunded, "terugbetaald|kwota zwrotu|환불금액"),
+    (Field::PaymentMethod, "método de pagamento|forma de pagamento|betaalmethode|metoda płatności|결제수단|付款方式"),
+];
+#[rustfmt::skip]
+const REVIEWS: &[(Field, &str)] = &[
+    (Field::Rating, "rating|review rating|review score|stars|star rating|sterne|bewertung|étoiles|note sur 5|valoración|estrellas|valutazione|\
+        stelle|classificação|estrelas|sterren|waardering|ocena|评分|星级|評価|평점|별점"),
+    (Field::Review, "review|review text|review content|review body|body|content|comment|text|rezension|kommentar|avis|commentaire|reseña|\
+        comentario|recensione|commento|comentário|avaliação|beoordeling|opinia|评价内容|评论|评价|レビュー|리뷰|후기"),
+    (Field::ReviewTitle, "review title|title|headline|titel|titre|título|titolo|tytuł|标题|タイトル|제목"),
+    (Field::Reply, "reply|response|antwort|réponse|respuesta|risposta|resposta|antwoord|odpowiedź|商家回复|回复|返信|답글"),
+    (Field::Name, "nickname|display name|reviewer name|reviewer|author|author name|autor|auteur|autore|评价人|昵称|ニックネーム|작성자"),
+    (Field::Email, "reviewer email|author email"),
+    (Field::Date, "review date|date|created at|date created|datum|fecha|data|评价时间|日期|投稿日|작성일"),
+    (Field::Product, "product handle|handle|slug"),
+    (Field::Title, "product title|product name|product|produkt|produit|producto|prodotto|produto|商品名称|商品名|商品|상품명"),
+    (Field::Sku, "product sku"),
+    (Field::Status, "published|approved|status|state|状态"),
+    (Field::Pictures, "picture urls|pictures|photo url|photos|images|image|img"),
+];
+/// Names of the code of a gift card that mean nothing else.
+const CARD_CODES: &str = "gift card code|gift card number|gift card|geschenkkarte|carte cadeau|tarjeta regalo|carta regalo|\
+    cartão presente|cadeaukaart|karta podarunkowa|礼品卡号|礼品卡|ギフトカード番号|기프트카드 번호";
+#[rustfmt::skip]
+const GIFT_CARDS: &[(Field, &str)] = &[
+    (Field::CardCode, CARD_CODES),
+    (Field::CardCode, "voucher code|card code|card number|code|gutscheincode|código|codice|kod|卡号|コード|코드"),
+    (Field::Balance, "current balance|remaining balance|remaining|balance|guthaben|restguthaben|solde|saldo|余额|残高|잔액"),
+    (Field::Expires, "expires on|expires at|expires|expiry|valid until|expiration date|expiry date|gültig bis|ablaufdatum|date d'expiration|\
+        válido hasta|scadenza|validade|geldig tot|ważna do|有效期至|有效期限|有効期限|유효기간"),
+    (Field::Email, "recipient email"),
+    (Field::Status, "enabled|active|status|aktiv|actif|activo|attivo|ativo|actief|aktywna|状态|상태"),
+    (Field::Blocked, "disabled|deactivated|blocked|gesperrt"),
+    (Field::CancelledAt, "disabled at|deactivated at"),
+];
 #[rustfmt::skip]
 const ADDRESS: &[(Part, &str)] = &[
     (Part::Name, "name|full name|nom|nombre|nome|氏名"),
     (Part::FirstName, "first name|vorname|prénom"),
     (Part::LastName, "last name|nachname|apellidos|cognome"),
-    (Part::Company, "company|firma|société|entreprise|empresa|公司|azienda|ragione sociale|会社名"),
+    (Part::Company, "company|firma|société|entreprise|empresa|公司|azienda|ragione sociale|会社名|bedrijf|회사명"),
     (Part::Phone, "phone|telefon|téléphone|teléfono|telefono|電話番号"),
     (Part::Line1, "address1|address 1|address line 1|line1|address 1&2|street|street 1|address|straße|strasse|straße und hausnummer|anschrift|adresse|rue|\
-        dirección|direccion|calle|详细地址|地址|indirizzo|住所|住所1|番地"),
+        dirección|direccion|calle|详细地址|地址|indirizzo|住所|住所1|番地|morada|endereço|rua|adres|straat|ulica|주소"),
     (Part::HouseNumber, "house number|house no|house nr|housenumber|street number|street no|building number|hausnummer|hausnr|haus nr|\
-        numéro de rue|n° de rue|numéro de voie|número de casa|número exterior|门牌号|门牌号码|门牌|numero civico|civico|n civico"),
-    (Part::Line2, "address2|address 2|address line 2|line2|street 2|adresszusatz|complément d'adresse|住所2|建物名"),
+        numéro de rue|n° de rue|numéro de voie|número de casa|número exterior|门牌号|门牌号码|门牌|numero civico|civico|n civico|huisnummer|numer domu|nr domu"),
+    (Part::Line2, "address2|address 2|address line 2|line2|street 2|adresszusatz|complément d'adresse|住所2|建物名|complemento|상세주소"),
     (Part::District, "district|区县|区"),
-    (Part::City, "city|town|ort|stadt|ville|ciudad|localidad|población|城市|市|città|citta|comune|località|市区町村"),
-    (Part::Region, "province code|state code|province|state|region|bundesland|région|provincia|省份|省|prov|都道府県"),
+    (Part::City, "city|town|ort|stadt|ville|ciudad|localidad|población|城市|市|città|citta|comune|località|市区町村|\
+        cidade|localidade|plaats|woonplaats|miasto|miejscowość|县市"),
+    (Part::Region, "province code|state code|province|state|region|bundesland|région|provincia|省份|省|prov|都道府県|provincie|województwo"),
     (Part::PostalCode, "zip|zip code|zipcode|postcode|postal code|plz|postleitzahl|code postal|código postal|codigo postal|邮编|邮政编码|\
-        cap|郵便番号"),
-    (Part::Country, "country code|country|country region|land|pays|país|pais|国家|country id|paese|nazione|国"),
+        cap|郵便番号|cep|kod pocztowy|우편번호|邮递区号"),
+    (Part::Country, "country code|country|country region|land|pays|país|pais|国家|country id|paese|nazione|国|kraj|국가"),
 ];
 /// Names that mean the house number only after the column of a street. French ones can also be before it.
 const NUMBERS: &str = "no|nr|nummer|número|numero|núm|num|nº|n°|numéro|hausnummer|house number";
@@ -149,10 +217,26 @@ const LAST_RANK: usize = 1_000;
 
 type Vocabulary = HashMap<String, (Field, usize)>;
 
-static OF_CUSTOMERS: LazyLock<Vocabulary> = LazyLock::new(|| vocabulary(&[CUSTOMERS, SHARED], &[]));
+static OF_CUSTOMERS: LazyLock<Vocabulary> =
+    LazyLock::new(|| vocabulary(&[CUSTOMERS, SHARED, MORE_CUSTOMERS, MORE_SHARED], &[]));
 static OF_ORDERS: LazyLock<Vocabulary> = LazyLock::new(|| {
-    vocabulary(&[PARCELS, ORDERS, SHARED], &[Field::Sku, Field::Title, Field::Price, Field::Currency])
+    vocabulary(
+        &[PARCELS, ORDERS, SHARED, MORE_ORDERS, MORE_SHARED],
+        &[Field::Sku, Field::Title, Field::Price, Field::Currency],
+    )
 });
+static OF_REVIEWS: LazyLock<Vocabulary> = LazyLock::new(|| vocabulary(&[REVIEWS, SHARED, MORE_SHARED], &[Field::Sku]));
+static OF_GIFT_CARDS: LazyLock<Vocabulary> =
+    LazyLock::new(|| vocabulary(&[GIFT_CARDS, SHARED, MORE_SHARED], &[Field::Currency]));
+
+fn vocabulary_of(mode: TableMode) -> &'static Vocabulary {
+    match mode {
+        TableMode::Customers => &OF_CUSTOMERS,
+        TableMode::Reviews => &OF_REVIEWS,
+        TableMode::GiftCards => &OF_GIFT_CARDS,
+        TableMode::Products | TableMode::Changes | TableMode::Orders | TableMode::Tracking => &OF_ORDERS,
+    }
+}
 
 /// `goods` are fields that also have the names that they have in tables of goods.
 fn vocabulary(lists: &[&[(Field, &str)]], goods: &[Field]) -> Vocabulary {
@@ -160,6 +244,7 @@ fn vocabulary(lists: &[&[(Field, &str)]], goods: &[Field]) -> Vocabulary {
     let mut add = |name: &str, field: Field| {
         let rank = known.len();
         known.entry(words(name)).or_insert((field, rank));
+        known.entry(words(&in_simplified(name.to_owned()))).or_insert((field, rank));
     };
     for (field, names) in lists.iter().copied().flatten() {
         names.split('|').for_each(|name| add(name, *field));
@@ -178,7 +263,7 @@ fn vocabulary(lists: &[&[(Field, &str)]], goods: &[Field]) -> Vocabulary {
     }
     add(ITALIAN_STREET, Field::Shipping(Part::Line1));
     for field in goods {
-        field.names().1.iter().for_each(|name| add(name, *field));
+        field.usual_names().for_each(|name| add(name, *field));
     }
     known
 }
@@ -266,7 +351,7 @@ impl RecordFormat {
 /// Returns the columns with a usual name in a table of this mode, each with its field. Preferred ones
 /// come first.
 pub fn named(columns: &Columns, mode: TableMode) -> Vec<(ColumnIndex, Field)> {
-    let known = if mode == TableMode::Customers { &*OF_CUSTOMERS } else { &*OF_ORDERS };
+    let known = vocabulary_of(mode);
     let own_names = RecordFormat::of(columns).map_or(&[][..], |format| format.own_names);
     let find = |at: ColumnIndex| {
         let key = columns.key(at);
@@ -306,7 +391,7 @@ fn house_number(known: &Vocabulary, columns: &Columns, at: ColumnIndex) -> Optio
 
 /// Returns the field that a word in an unusual name suggests, such as `buyer_mail`.
 pub fn suggested(key: &str, mode: TableMode) -> Option<Field> {
-    let known = if mode == TableMode::Customers { &*OF_CUSTOMERS } else { &*OF_ORDERS };
+    let known = vocabulary_of(mode);
     let name = words(key);
     let fields: Vec<Field> = name.split(' ').filter_map(|word| Some(known.get(word)?.0)).collect();
     // `order_placed_date` is a date, not the number of the order.
@@ -322,8 +407,28 @@ pub fn is_carrier(cell: &str) -> bool {
     codes.any(|code| code.known().is_some() || OTHER_CARRIERS.split('|').any(|other| other == code.as_str()))
 }
 
+/// Returns whether a column can only have the codes of gift cards.
+pub fn is_card_code(key: &str) -> bool {
+    let name = words(key);
+    CARD_CODES.split('|').any(|known| known == name)
+}
+
 /// Returns whether the column with the number of an order could also be one of a catalogue.
 pub fn is_uncertain_number(key: &str) -> bool {
     let name = words(key);
     UNCERTAIN_NUMBERS.split('|').any(|known| known == name)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn names_keep_their_field_in_simplified_characters() {
+        for known in TableMode::ALL.map(vocabulary_of) {
+            for (name, (field, _)) in known {
+                assert_eq!(known[&in_simplified(name.clone())].0, *field, "{name}");
+            }
+        }
+    }
 }

@@ -445,6 +445,11 @@ impl ReadFile {
         self.problems.sort();
     }
 
+    /// Returns whether the kind of the file is only a proposal.
+    pub fn has_open_mode(&self) -> bool {
+        self.questions.iter().any(|question| question.id == QuestionId::Mode && question.is_open)
+    }
+
     /// Returns whether the import has to wait for an answer.
     pub fn has_open_questions(&self) -> bool {
         self.questions.iter().any(|question| question.is_open)

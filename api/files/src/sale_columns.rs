@@ -8,16 +8,17 @@ use crate::{
 const SALE_PRICES: &str = "sale price|special price|offer price|promo price|promotional price|discount price|discounted price|\
     aktionspreis|angebotspreis|sonderpreis|prix promo|prix promotionnel|prix soldé|tarif promo|precio de oferta|precio oferta|\
     precio rebajado|prezzo in offerta|prezzo offerta|prezzo scontato|prezzo promo|促销价|促销价格|活动价|特价|折扣价|优惠价|\
-    セール価格|特価|特別価格";
+    セール価格|特価|特別価格|preço promocional|actieprijs|aanbiedingsprijs|cena promocyjna|할인가|할인 가격|할인판매가";
 /// Names of the price that buyers pay unless there is a sale.
 const REGULAR_PRICES: &str = "regular price|normal price|normalpreis|regulärer preis|prix normal|tarif régulier|precio normal|\
-    precio regular|prezzo pieno|常规售价|通常価格";
+    precio regular|prezzo pieno|常规售价|通常価格|preço normal|preço regular|reguliere prijs|normale prijs|cena regularna|정상가|정상 가격";
 /// Names that mean that price only beside a sale price.
-const LIST_PRICES: &str = "list price|original price|listenpreis|prezzo di listino|原价|定価";
+const LIST_PRICES: &str =
+    "list price|original price|listenpreis|prezzo di listino|原价|定価|定价|adviesprijs|cena katalogowa|정가";
 const SALES: &str = "sale|special|offer|promo|promotion|discount|aktion|angebot|aktionspreis|angebotspreis|sonderpreis|\
-    aktionsbeginn|aktionsende|aktionszeitraum|soldes|oferta|offerta|促销|活动|特价|セール|特価";
-const STARTS: &str = "from|start|starts|ab|von|beginn|aktionsbeginn|startdatum|début|desde|inicio|dal|inizio|开始|開始";
-const ENDS: &str = "until|to|end|ends|expires|bis|ende|aktionsende|enddatum|fin|hasta|fino|fine|结束|截止|終了";
+    aktionsbeginn|aktionsende|aktionszeitraum|soldes|oferta|offerta|促销|活动|特价|セール|特価|promoção|promocional|actie|actieprijs|promocji|promocja|할인";
+const STARTS: &str = "from|start|starts|ab|von|beginn|aktionsbeginn|startdatum|début|desde|inicio|dal|inizio|开始|開始|início|vanaf|od|rozpoczęcia|시작";
+const ENDS: &str = "until|to|end|ends|expires|bis|ende|aktionsende|enddatum|fin|hasta|fino|fine|结束|截止|終了|fim|término|até|tot|einddatum|zakończenia|종료";
 const VALIDITY: &str = "valid|date|gültig|válido|valido|日期|时间|適用";
 
 /// Chinese and Japanese have no blanks between their words.

@@ -24,7 +24,7 @@ use crate::{
     moments::Clock,
     price_lists::LISTED_PRICES_MAX,
     problem::{ProblemCode, Problems},
-    table::{CellPlace, Cells, ColumnIndex},
+    table::{CellPlace, Cells, ColumnIndex, in_simplified},
 };
 
 /// The option that a product gets if only the codes of its variants differ.
@@ -160,7 +160,7 @@ impl Shelf {
 
     /// Returns the yes or no of a cell that may also have one of `words`, which are in lower case.
     pub fn flag_or(&mut self, cells: &Cells<'_>, column: Option<ColumnIndex>, words: &[(&str, bool)]) -> Option<bool> {
-        let text = unescape_code(cells.text(column)).to_lowercase();
+        let text = in_simplified(unescape_code(cells.text(column)).to_lowercase());
         let flag = words.iter().find(|(word, _)| *word == text).map(|(_, flag)| *flag).or_else(|| yes_or_no(&text));
         if flag.is_none() && !text.is_empty() {
             let message = "the word is not known: write yes or no. The cell counts as empty";

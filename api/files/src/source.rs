@@ -9,6 +9,8 @@ use std::{
     io::{self, Read},
 };
 
+use agora_domain::Currency;
+
 use crate::{
     OpenFile,
     amount::{DecimalMark, Evidence},
@@ -19,8 +21,11 @@ use crate::{
     encoding::{Decoded, TextEncoding, detect},
     error::FileError,
     escape::shorten,
-    fields::ColumnField,
-    formats::{self, ImportKind, Properties, Recognise, RowReader, prestashop, prestashop_combinations, record_tables},
+    fields::{ColumnField, TableMode},
+    formats::{
+        self, ImportKind, Properties, Recognise, RowReader, prestashop, prestashop_combinations, record_tables,
+        woocommerce_languages,
+    },
     further_columns::FurtherColumns,
     further_headers::FurtherHeaders,
     joined_sheets::JoinedSheets,
@@ -30,7 +35,7 @@ use crate::{
     problem::{ProblemCode, Problems, Severity},
     question::{ImportAnswers, Question, about_compare_at, about_dates, about_encoding, about_markets, about_numbers},
     shelf::{Shelf, Terms},
-    table::{CellPlace, Cells, Columns},
+    table::{CellPlace, Cells, ColumnIndex, Columns},
     workbook::{NO_RESULT, NUMBER_MARK, with_marks},
     xml::FeedEntries,
 };
@@ -214,7 +219,13 @@ pub fn read<'a>(open: &'a OpenFile<'a>, answers: &ImportAnswers) -> Result<ReadF
     };
     let mut questions: Vec<Question> = about_encoding(&detected).into_iter().collect();
     let input = Input { file, encoding: detected.encoding };
-    let Header { layout, row: header_row, mut columns, mut reader, .. } = any_header(&input)?;
+    let mut header = any_header(&input)?;
+    recognise_values(&mut header, &input, answers)?;
+    let Header { layout, row: header_row, mut columns, mut reader, .. } = header;
+    if answers.currency.or(answers.shop_currency).is_some_and(is_of_taiwan) {
+        columns.replace_in_keys("(元)", "(twd)");
+    }
+
     // Counting is much faster than reading the cells, so a table that is too long is refused early.
     let rows = input.records(&layout)?.try_fold(0, |rows, record| {
         record.map(|record| rows + u64::from(record.row > header_row && !record.is_blank()))
@@ -245,6 +256,8 @@ pub fn read<'a>(open: &'a OpenFile<'a>, answers: &ImportAnswers) -> Result<ReadF
     let unused: BTreeSet<String> = columns.unused().into_iter().collect();
     let mut headers = FurtherHeaders::new(&columns, header_row, shelf.terms.currency);
     let mut has_nulls = false;
+    let mut local_prices = [properties.prices.clone(), further.amounts()].concat();
+    local_prices.retain(|_| terms.currency.is_some_and(is_of_taiwan));
     let marks = decimal_marks(&columns, table.as_ref(), terms.mark);
     for record in input.marked_records(&layout)? {
         let mut record = record?;
@@ -255,6 +268,7 @@ pub fn read<'a>(open: &'a OpenFile<'a>, answers: &ImportAnswers) -> Result<ReadF
             clear_nulls(&mut record, &columns, &mut has_nulls, &mut shelf.problems);
         }
         if record.row > header_row && !record.is_blank() {
+            remove_yuan(&mut record, &local_prices);
             let cells = Cells { columns: &columns, record: &record };
             let is_admitted = header_row == 0 || headers.admit(&cells, &mut shelf.problems);
             if !is_admitted || !has_room(&cells, &mut shelf.problems) {
@@ -304,6 +318,45 @@ pub fn read<'a>(open: &'a OpenFile<'a>, answers: &ImportAnswers) -> Result<ReadF
         catalogue: shelf.catalogue,
         problems: shelf.problems,
     })
+}
+
+/// Replaces the reader if the first rows are those of WooCommerce's export, in whatever language. A table that
+/// the user assigns, or uses in another mode, stays a plain one.
+fn recognise_values(header: &mut Header, input: &Input<'_>, answers: &ImportAnswers) -> Result<(), FileError> {
+    let is_unassigned = answers.map.is_none() && answers.mode.is_none_or(|mode| mode == TableMode::Products);
+    let may_be_export = [formats::spreadsheet::NAME, "woocommerce_products"].contains(&header.reader.properties().name);
+    if !is_unassigned || !may_be_export {
+        return Ok(());
+    }
+
+    let rows = input.records(&header.layout)?.map_while(Result::ok);
+    let rows = rows.filter(|record| record.row > header.row && !record.is_blank());
+    let rows: Vec<Record> = rows.take(woocommerce_languages::SAMPLE_ROWS).map(shortened).collect();
+    if let Some((columns, reader)) = woocommerce_languages::recognise(&header.columns, &rows) {
+        header.columns = columns;
+        header.reader = reader;
+    }
+    Ok(())
+}
+
+/// Keeps only the beginning of each cell, because a row can have megabytes.
+fn shortened(record: Record) -> Record {
+    Record { cells: record.cells.iter().map(|cell| shorten(cell, START_CHARS_SHOWN)).collect(), ..record }
+}
+
+/// In Taiwan, 元 is the local dollar. Elsewhere it is read as the yuan.
+fn is_of_taiwan(currency: Currency) -> bool {
+    currency.as_str() == "TWD"
+}
+
+fn remove_yuan(record: &mut Record, prices: &[ColumnIndex]) {
+    for at in prices {
+        let Some(cell) = record.cells.get_mut(*at) else { continue };
+        let number = cell.trim_end().strip_suffix('元').map(str::trim_end);
+        if let Some(length) = number.filter(|number| number.ends_with(char::is_numeric)).map(str::len) {
+            cell.truncate(length);
+        }
+    }
 }
 
 /// Returns what the amounts and the dates below the header say about their notation. A cell of a
@@ -452,8 +505,12 @@ fn is_calculated(cells: &Cells<'_>, unused: &BTreeSet<String>, problems: &mut Pr
 
 /// Returns the layout and the columns of a text that has no header row: XML or NDJSON.
 fn without_header(input: &Input<'_>, start: &str) -> Result<Option<(Layout, Vec<String>)>, FileError> {
-    Ok(match start.trim_start().chars().next() {
-        Some('<') => {
+    // The title of a table, and the names of its columns, can begin with these signs too.
+    let has_tags =
+        ["<?", "<!", "</", "/>", "<rss", "<feed", "<item", "<entry", "=\""].iter().any(|mark| start.contains(mark));
+    let mut letters = start.chars().filter(|letter| !letter.is_whitespace());
+    Ok(match (letters.next(), letters.next()) {
+        (Some('<'), _) if has_tags => {
             let is_feed = start.contains("<rss") || start.contains("<feed");
             if !is_feed && FeedEntries::new(input.text()?).next().transpose()?.is_none() {
                 let hint = "export the products as CSV, XLSX or a Google Merchant feed";
@@ -461,7 +518,7 @@ fn without_header(input: &Input<'_>, start: &str) -> Result<Option<(Layout, Vec<
             }
             Some((Layout::Feed, FeedEntries::<io::Empty>::header()))
         }
-        Some('{') => Some((Layout::JsonLines, JsonLines::new(input.text()?).header()?)),
+        (Some('{'), None | Some('"' | '}')) => Some((Layout::JsonLines, JsonLines::new(input.text()?).header()?)),
         _ => None,
     })
 }
@@ -504,7 +561,13 @@ fn any_header(input: &Input<'_>) -> Result<Header, FileError> {
     }
     let error = match find_header(input, formats::recognise) {
         // Quotation marks seem to stay open with a wrong delimiter.
-        Err(error @ (FileError::NoHeader { .. } | FileError::OpenQuote { .. } | FileError::LongCell { .. })) => error,
+        Err(
+            error @ (FileError::NoHeader { .. }
+            | FileError::OneColumn { .. }
+            | FileError::OneRow
+            | FileError::OpenQuote { .. }
+            | FileError::LongCell { .. }),
+        ) => error,
         known => return known,
     };
     if let Ok(header) = find_header(input, record_tables::recognise_customers) {
@@ -527,10 +590,6 @@ fn any_header(input: &Input<'_>) -> Result<Header, FileError> {
 /// Searches for the header row with each delimiter, or in each sheet.
 fn find_header(input: &Input<'_>, recognise: Recognise) -> Result<Header, FileError> {
     let workbook = input.file.workbook.as_ref();
-    let no_header = |start: &str| {
-        let start = shorten(start.trim(), START_CHARS_SHOWN).replace(['\r', '\n'], " ");
-        FileError::NoHeader { rows: HEADER_ROWS_MAX, start }
-    };
     let start = if let Some(workbook) = workbook {
         workbook.rows(0).next().unwrap_or_default().cells.join(", ")
     } else {
@@ -583,5 +642,25 @@ fn find_header(input: &Input<'_>, recognise: Recognise) -> Result<Header, FileEr
             }
         }
     }
-    best.ok_or_else(|| widest_error.unwrap_or_else(|| no_header(&start)))
+    best.ok_or_else(|| widest_error.unwrap_or_else(|| missing_header(input, &start, widest)))
+}
+
+/// Returns why a file has no header. `width` is the highest number of cells in its first rows.
+fn missing_header(input: &Input<'_>, start: &str, width: usize) -> FileError {
+    // The number of rows with contents, up to two.
+    let filled = |layout: &Layout| {
+        let records = input.records(layout).into_iter().flatten();
+        records.filter(|record| !record.as_ref().is_ok_and(Record::is_blank)).take(2).count()
+    };
+    let counts: Vec<usize> = input.layouts().iter().map(filled).collect();
+    // Every sheet can have the table, but only one delimiter is the right one.
+    let rows = if input.file.workbook.is_some() { counts.iter().max() } else { counts.iter().min() };
+
+    let start = shorten(start.trim(), START_CHARS_SHOWN).replace(['\r', '\n'], " ");
+    match rows {
+        Some(0) => FileError::Empty,
+        _ if width < 2 => FileError::OneColumn { rows: HEADER_ROWS_MAX, start },
+        Some(1) => FileError::OneRow,
+        _ => FileError::NoHeader { rows: HEADER_ROWS_MAX, start },
+    }
 }

@@ -1,6 +1,8 @@
 //! A table with named columns. Cells are found by the name of their column, never by its position.
 
+use agora_domain::simplified::simplified;
 use icu_normalizer::ComposingNormalizerBorrowed;
+use xxhash_rust::xxh3::xxh3_128;
 
 use crate::{
     delimited::Record,
@@ -9,6 +11,10 @@ use crate::{
 
 /// Maximum number of characters that are kept of the name of a column. No name in a shop is as long.
 const COLUMN_CHARS_MAX: usize = 400;
+
+/// Parts of the Japanese names and words that imports know, and that have no kana.
+const JAPANESE: &str =
+    "価|円|発|済|販|説|親|在庫|画像|通貨|終了|適用|廃止|非公開|状態|状況|必須|税別|税抜|場所|店舗|製品|新規|配達";
 
 /// A cell in a file, for problems.
 #[derive(Clone, Copy, Debug)]
@@ -29,18 +35,36 @@ pub struct Columns {
     /// The names as they are compared.
     keys: Vec<String>,
     is_used: Vec<bool>,
+    /// Identifies the header in stored imports, so it is the same in every release.
+    pub hash: u128,
 }
 
 impl Columns {
     pub fn new(header: &[String]) -> Self {
         let names: Vec<String> = header.iter().map(|name| shorten(trim_cell(name), COLUMN_CHARS_MAX)).collect();
-        let keys = header.iter().map(|name| key(trim_cell(name))).collect();
-        Self { is_used: vec![false; names.len()], names, keys }
+        let written: Vec<String> = header.iter().map(|name| written_key(trim_cell(name))).collect();
+        let hash = xxh3_128(written.join("\n").as_bytes());
+        let keys = written.into_iter().map(in_simplified).collect();
+        Self { is_used: vec![false; names.len()], names, keys, hash }
     }
 
     /// Returns a copy in whose names `separator` stands for both blanks and underscores.
     pub fn separated_by(&self, separator: &str) -> Self {
         Self { keys: self.keys.iter().map(|key| key.replace([' ', '_'], separator)).collect(), ..self.clone() }
+    }
+
+    /// Returns a copy with other names for comparisons, of which none is taken.
+    pub fn with_keys(&self, keys: Vec<String>) -> Self {
+        assert_eq!(keys.len(), self.len());
+        Self { names: self.names.clone(), keys, is_used: vec![false; self.len()], hash: self.hash }
+    }
+
+    pub fn replace_in_keys(&mut self, part: &str, replacement: &str) {
+        self.keys.iter_mut().for_each(|key| *key = key.replace(part, replacement));
+    }
+
+    pub fn keys(&self) -> &[String] {
+        &self.keys
     }
 
     /// Returns whether there is a column with this name, in lower case.
@@ -125,9 +149,20 @@ impl Columns {
     }
 }
 
-/// Returns the name of a column as it is compared: in lower case, with composed accents, and with
-/// simple blanks and quotation marks.
+/// Returns the name of a column as it is compared.
 pub fn key(name: &str) -> String {
+    in_simplified(written_key(name))
+}
+
+/// Returns a Chinese text in simplified characters, as all lists of names and words have it.
+pub fn in_simplified(text: String) -> String {
+    let is_kana = |letter: char| ('\u{3041}'..='\u{30ff}').contains(&letter);
+    let stays = text.is_ascii() || text.contains(is_kana) || JAPANESE.split('|').any(|word| text.contains(word));
+    if stays { text } else { text.chars().map(simplified).collect() }
+}
+
+/// Returns a name in lower case, with composed accents, and with simple blanks and quotation marks.
+fn written_key(name: &str) -> String {
     let mut key = String::with_capacity(name.len());
     for letter in ComposingNormalizerBorrowed::new_nfc().normalize(name).chars().flat_map(char::to_lowercase) {
         match letter {
@@ -201,6 +236,13 @@ const TOTALS: &[&str] = &[
     "合計",
     "総計",
     "小計",
+    "總計",
+    "totaal",
+    "subtotaal",
+    "razem",
+    "합계",
+    "총계",
+    "소계",
 ];
 
 /// Returns whether a cell names the sum of the rows above.
@@ -227,5 +269,12 @@ mod tests {
         assert_eq!((columns.take(&["price jpy"]), columns.take(&["price jpy"])), (Some(1), Some(5)));
         assert!(columns.has_all(&["valeur(s) de l'attribut 1", "重量(kg)"]) && !columns.has("price"));
         assert_eq!(columns.unused(), ["Valeur(s) de l’attribut 1", "重量（kg）"]);
+    }
+
+    #[test]
+    fn a_header_in_traditional_characters_keeps_the_hash_of_its_remembered_assignment() {
+        let columns = Columns::new(&["貨號", "在庫数"].map(str::to_owned));
+        assert_eq!(columns.keys(), ["货号", "在庫数"]);
+        assert_eq!(columns.hash, xxh3_128("貨號\n在庫数".as_bytes()));
     }
 }

@@ -198,8 +198,10 @@ impl<R: Read> FeedEntries<R> {
         let mut depth = 0;
         let mut field = None;
         let (mut text, mut row_bytes) = (String::new(), 0);
-        while let Some(part) = self.reader.next_part()? {
-            match part {
+        loop {
+            let cause = "the file ends inside this entry: download it again";
+            let is_cut = || FileError::BadXml { line: record.line, cause: cause.to_owned() };
+            match self.reader.next_part()?.ok_or_else(is_cut)? {
                 XmlPart::Start(name, _) => {
                     depth += 1;
                     // A price inside `shipping` is not the price of the product.

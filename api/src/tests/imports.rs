@@ -258,14 +258,118 @@ async fn the_merchant_chooses_whether_a_table_with_known_skus_changes_them() {
     assert_eq!((&sku["price"], bench.stock(&text(&sku["id"])).await.0), (&money(850), 40));
 }
 
+async fn price_and_stock(bench: &Bench, code: &str) -> (Value, u64) {
+    let sku = bench.send(get(&format!("/api/v2/skus/by-code/{code}"))).await.expect(200);
+    (sku["price"].clone(), bench.stock(&text(&sku["id"])).await.0)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_list_of_stock_with_a_column_that_earlier_releases_ignore_still_sets_stock() {
+    let bench = Bench::start().await;
+    bench.set_up().await;
+    let first = "SKU,Name,Regular price,Stock\nT-1,Tea,10.00,5\n";
+    assert_eq!(bench.import("", first).await["kind"], "PRODUCTS");
+
+    for (query, header, units) in [
+        ("", "SKU,Name,Regular price,Stock", 9),
+        ("?update_prices=true", "SKU,Name,Regular price,Stock", 8),
+        ("", "SKU,Nazwa,Cena,Stock", 7),
+    ] {
+        let import = bench.import(query, format!("{header}\nT-1,Tea,12.00,{units}\n")).await;
+        assert_eq!(price_and_stock(&bench, "T-1").await, (money(1_000), units));
+        assert_eq!(bench.problems(&import).await[0]["code"], "COLUMN_SKIPPED");
+    }
+
+    bench.import("", first).await;
+    assert_eq!(price_and_stock(&bench, "T-1").await.1, 7, "a repeated import of products changes nothing");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_problem_names_no_effect_that_an_existing_sku_does_not_have() {
+    let bench = Bench::start().await;
+    bench.import("?currency=CNY", "SKU,Name,Price,Stock\nT-1,Tea,10.00,5\n").await;
+
+    let file = "SKU,Name,Price,Stock\nT-1,Tea,12.00,-1\nT-2,Pot,12.00,-1\n";
+    let problems = bench.problems(&bench.import("?currency=CNY&update_prices=true", file).await).await;
+    let negative = problems.iter().filter(|problem| problem["code"] == "NEGATIVE_STOCK");
+    assert_eq!(
+        Vec::from_iter(negative.map(|problem| text(&problem["message"]))),
+        [
+            "stock cannot be negative: the shop has this SKU already, and keeps its own value",
+            "stock cannot be negative: it is set to 0"
+        ]
+    );
+    assert_eq!(price_and_stock(&bench, "T-1").await.1, 5);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn reviews_and_gift_cards_in_a_plain_table_wait_for_their_mode() {
+    let bench = Bench::start().await;
+    bench.import("?currency=CNY", "SKU,Name,Price\nM-1,Mug,10.00\n").await;
+    let reviews = "Name,Email,Stars,Review,Date,Product\nReader,reader@example.com,5,Warm,2024-01-02,Mug\n";
+    let cards = "Code,Balance,Email\nABCD1234EFGH,20.00,reader@example.com\n";
+
+    for (file, mode, kind) in [(reviews, "reviews", "REVIEWS"), (cards, "gift_cards", "GIFT_CARDS")] {
+        let problem = bench.write(start("?currency=CNY", file)).await.problem(400, "VALIDATION_FAILED");
+        assert!(problem.to_string().contains(&format!("mode={mode}")), "{problem}");
+
+        let import = bench.import(&format!("?currency=CNY&mode={mode}"), file).await;
+        assert_eq!((&import["kind"], counts(&import)), (&json!(kind), [1, 0, 0, 0]));
+    }
+    assert_eq!(counts(&bench.import("?mode=customers", reviews).await), [1, 0, 0, 0], "nobody was a customer before");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn staff_who_may_import_only_customers_get_the_question_and_no_preview_of_gift_cards() {
+    let bench = Bench::start().await;
+    let key = json!({"name": "People", "permissions": ["customers:write"]});
+    let key = bench.write(post("/api/v2/api-keys", key)).await.expect(201);
+    let sent = |query: &str| {
+        let file = "Code,Balance,Email\nABCD1234EFGH,20.00,reader@example.com\n";
+        super::sign_in::with(preview(query, file), &text(&key["secret"]))
+    };
+
+    let shown = bench.send(sent("")).await.expect(200);
+    let question = &shown["questions"][0];
+    assert_eq!(json!([shown["kind"], question["id"], question["is_open"]]), json!(["CUSTOMERS", "mode", true]));
+    bench.send(sent("?mode=gift_cards")).await.problem(403, "FORBIDDEN");
+}
+
+/// woocommerce/woocommerce#16119
+#[tokio::test(flavor = "multi_thread")]
+async fn the_shops_own_exports_bring_sale_prices_back_after_an_undo() {
+    // An earlier sale keeps the list in the shop.
+    for earlier in [None, Some("HAT-1,Hat,active,7,9.00,8.00")] {
+        let bench = Bench::start().await;
+        let import = async |row: &str| {
+            bench.import("?currency=CNY", format!("SKU,Name,Status,Stock,Regular price,Sale price\n{row}\n")).await
+        };
+        if let Some(row) = earlier {
+            import(row).await;
+        }
+        let caps = import("CAP-1,Cap,active,7,15.00,12.00").await;
+        let products = bench.send(get("/api/v2/exports/products")).await.body.to_vec();
+        let prices = bench.send(get("/api/v2/exports/prices")).await.body.to_vec();
+
+        bench.undo(&path(&caps)).await;
+        bench.import("", products).await;
+        let again = bench.import("", prices).await;
+        assert_eq!(bench.problems(&again).await, [Value::Null; 0]);
+
+        let exported = bench.send(get("/api/v2/exports/prices")).await;
+        let exported = String::from_utf8_lossy(&exported.body);
+        assert!(exported.lines().any(|line| line.contains("CAP-1") && line.contains("12.00")), "{exported}");
+    }
+}
+
 /// andersmelander/better-translation-manager#73
 #[tokio::test(flavor = "multi_thread")]
 async fn the_shop_remembers_the_assignment_of_a_header() {
     let bench = Bench::start().await;
-    let file = |row: &str| format!("Nazwa,Indeks,Cena\n{row}\n");
+    let file = |row: &str| format!("Nimi,Tunnus,Hinta\n{row}\n");
     bench.write(start("?currency=CNY", file("Kubek,K-1,9.90"))).await.problem(400, "VALIDATION_FAILED");
-    bench.send(preview("?map=Cena%3Dworth", file("Kubek,K-1,9.90"))).await.problem(400, "VALIDATION_FAILED");
-    let query = "?currency=CNY&map=Nazwa%3Dtitle,Indeks%3Dsku,Cena%3Dprice";
+    bench.send(preview("?map=Hinta%3Dworth", file("Kubek,K-1,9.90"))).await.problem(400, "VALIDATION_FAILED");
+    let query = "?currency=CNY&map=Nimi%3Dtitle,Tunnus%3Dsku,Hinta%3Dprice";
     assert_eq!(counts(&bench.import(query, file("Kubek,K-1,9.90")).await), [1, 0, 0, 0]);
     let table = &bench.send(preview("", file("Dzban,D-1,19.90"))).await.expect(200)["table"];
     assert_eq!((&table["is_remembered"], &table["columns"][1]["field"]), (&json!(true), &json!("sku")));

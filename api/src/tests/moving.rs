@@ -496,7 +496,8 @@ async fn a_price_list_without_prices_does_not_come_back_under_its_former_code() 
     let file = bench.send(get("/api/v2/exports/prices?complete=1")).await.body.to_vec();
     let path = format!("/api/v2/price-lists/{}", text(&list["id"]));
     bench.write(patch(&path, 1, json!({"code": "LATER"}))).await.expect(200);
-    bench.import("", file).await;
+    let import = bench.import("", file).await;
+    assert_eq!(bench.problems(&import).await[0]["code"], "LIST_LEFT_OUT");
     assert_eq!(read(&bench, "price-lists").await["data"].as_array().unwrap().len(), 1);
 }
 

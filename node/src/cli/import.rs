@@ -35,7 +35,7 @@ pub struct ImportArgs {
     /// Fields of the columns of a table, by name or position: default_code=sku,3=price [default: remembered or detected]
     #[arg(long, value_name = "COLUMN=FIELD,…")]
     pub map: Option<ColumnMap>,
-    /// What a table has: products, changes (of stock and prices), customers, orders or tracking [default: detected]
+    /// What a table has: products, changes (of stock and prices), customers, orders, tracking, reviews or gift_cards [default: detected]
     #[arg(long, value_name = "MODE")]
     pub mode: Option<TableMode>,
     /// Whether 3/4/2026 is in April (dmy) or in March (mdy) [default: detected]

@@ -82,7 +82,10 @@ pub async fn run(args: &ImportArgs) -> anyhow::Result<()> {
             let mode = text(&preview["table"], "mode").parse::<TableMode>().ok();
             answers.mode = answers.mode.or(mode.filter(|mode| !mode.is_about_goods()));
         }
-        if is_remembered || answers.has_prior_prices {
+        // Only the shop knows whether it has all SKUs of a table, and then takes it for a list of changes.
+        let is_list = file.kind == ImportKind::Products && preview["table"]["mode"] == TableMode::Changes.name();
+        answers.mode = answers.mode.or(is_list.then_some(TableMode::Changes));
+        if is_remembered || is_list || answers.has_prior_prices {
             file = read(&args.file, &answers)?;
             file.table.iter_mut().for_each(|table| table.is_remembered = is_remembered);
         }

@@ -86,7 +86,7 @@ impl Platform for Etsy {
         product.pictures = self.pictures.iter().map(|(column, _)| head.text(Some(*column)).to_owned()).collect();
         let materials = items(&text(self.materials), ',').collect::<Vec<_>>().join(", ");
         if !materials.is_empty() {
-            product.attributes.insert("Materials".to_owned(), materials);
+            product.attributes.insert("Material".to_owned(), materials);
         }
         let mut choices = Vec::new();
         for [kind, name, values] in self.variations {

@@ -129,7 +129,8 @@ impl ExportedList {
                 shelf.catalogue.unchanged += 1;
                 if let Some((price, whole)) = price.zip(shelf.catalogue.exported_lists.get_mut(&list)) {
                     let (row, line, price_minor) = (cells.record.row, cells.record.line, price.0.minor);
-                    whole.prices.push(ListedPrice { row, line, sku_code, min_quantity, price_minor });
+                    let exported_sku = SkuId::parse_prefixed(cells.text(self.sku_id)).ok();
+                    whole.prices.push(ListedPrice { row, line, sku_code, min_quantity, price_minor, exported_sku });
                 }
             }
             Some(price) => {

@@ -47,6 +47,8 @@ struct GiftCardRows {
     disabled_at: Option<ColumnIndex>,
     note: Option<ColumnIndex>,
     identities: HashSet<String>,
+    /// Its names, and the currency in the name of a column.
+    format: Properties,
 }
 
 pub fn recognise(header: &mut Columns) -> Option<Box<dyn RowReader>> {
@@ -71,20 +73,42 @@ pub fn recognise(header: &mut Columns) -> Option<Box<dyn RowReader>> {
         disabled_at: columns.take(&["disabled at", "deactivated at"]),
         note: columns.take(&["note", "notiz", "备注"]),
         identities: HashSet::new(),
+        format: Properties::new("gift_cards", "Gift cards", ImportKind::GiftCards),
     };
 
     header.take_only(|at| columns.is_used(at));
     Some(Box::new(rows))
 }
 
+/// Returns the reader of a plain table.
+pub fn assigned(format: Properties, fields: FieldColumns) -> Box<dyn RowReader> {
+    Box::new(GiftCardRows {
+        id: fields.find(ColumnField::Id),
+        code: fields.find(ColumnField::CardCode),
+        ending: None,
+        balance: fields.find(ColumnField::Balance),
+        currency: fields.find(ColumnField::Currency),
+        expiry: fields.find(ColumnField::Expires),
+        enabled: fields.find(ColumnField::Status),
+        disabled: fields.find(ColumnField::Blocked),
+        disabled_at: fields.find(ColumnField::CancelledAt),
+        note: fields.find(ColumnField::Note),
+        identities: HashSet::new(),
+        format,
+        fields,
+    })
+}
+
 impl RowReader for GiftCardRows {
     fn properties(&self) -> Properties {
+        let currency = if self.currency.is_some() { CurrencyRule::InFile } else { self.format.currency.clone() };
         Properties {
+            kind: ImportKind::GiftCards,
             prices: Vec::from_iter(self.balance),
             dates: Vec::from_iter(self.expiry),
             has_points: false,
-            currency: if self.currency.is_some() { CurrencyRule::InFile } else { CurrencyRule::Asked },
-            ..Properties::new("gift_cards", "Gift cards", ImportKind::GiftCards)
+            currency,
+            ..self.format.clone()
         }
     }
 

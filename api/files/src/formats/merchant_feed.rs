@@ -15,7 +15,7 @@ use crate::{
 };
 
 /// The fields of an entry, in the order in which the XML reader returns them.
-pub const FIELDS: [&str; 22] = [
+pub const FIELDS: [&str; 27] = [
     "id",
     "title",
     "description",
@@ -38,6 +38,11 @@ pub const FIELDS: [&str; 22] = [
     "cost_of_goods_sold",
     "unit_pricing_measure",
     "unit_pricing_base_measure",
+    "condition",
+    "mpn",
+    "gender",
+    "age_group",
+    "google_product_category",
 ];
 
 pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {

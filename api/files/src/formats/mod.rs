@@ -1,4 +1,4 @@
-//! The formats of files, recognised by the names of their columns.
+//! The formats of files, recognised by the names of their columns, or by their values.
 //!
 //! Each format has a reader, which receives one row after the other and puts products, stock and
 //! prices on the [`Shelf`]. Rows that belong together can be far apart, so readers keep what is
@@ -32,6 +32,7 @@ mod taobao;
 mod tracking;
 mod wix;
 mod woocommerce;
+pub mod woocommerce_languages;
 
 use agora_domain::Currency;
 use schemars::JsonSchema;
@@ -66,7 +67,9 @@ impl ImportKind {
         match self {
             Self::Products => TableMode::Products,
             Self::Stock | Self::Prices => TableMode::Changes,
-            Self::Customers | Self::Reviews | Self::GiftCards => TableMode::Customers,
+            Self::Customers => TableMode::Customers,
+            Self::Reviews => TableMode::Reviews,
+            Self::GiftCards => TableMode::GiftCards,
             Self::Orders => TableMode::Orders,
             Self::Tracking => TableMode::Tracking,
         }

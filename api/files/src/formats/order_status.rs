@@ -2,25 +2,33 @@
 
 use agora_domain::buyers::{PastPaymentStatus as Payment, PastShippingStatus as Shipping};
 
-use crate::{contacts::FieldRow, fields::ColumnField, problem::ProblemCode, records::ImportedStatus as Status};
+use crate::{
+    contacts::FieldRow, fields::ColumnField, problem::ProblemCode, records::ImportedStatus as Status,
+    table::in_simplified,
+};
 
 #[rustfmt::skip]
 const OF_ORDERS: [(Status, &str); 6] = [
     (Status::Created, "created|pending|pending payment|unpaid|open|new|on hold|paying|confirmed|deposit paid|awaiting balance|offen|unbezahlt|\
         not paid|nicht bezahlt|non payé|non payée|impayé|impayée|no pagado|\
         zahlung ausstehend|in wartestellung|en attente|attente paiement|pendiente|pendiente de pago|en espera|待付款|未付款|未支付|等待买家付款|\
-        in attesa|in attesa di pagamento|in sospeso|non pagato|新規受付|入金待ち|未入金"),
+        in attesa|in attesa di pagamento|in sospeso|non pagato|新規受付|入金待ち|未入金|\
+        pendente|pagamento pendente|in afwachting|wachtend op betaling|oczekuje na płatność|nieopłacone|입금대기|결제대기"),
     (Status::Paid, "paid|processing|partially refunded|partially shipped|bezahlt|in bearbeitung|payé|payée|en cours|pagado|procesando|已付款|\
-        已支付|待发货|处理中|买家已付款，等待卖家发货|pagato|in lavorazione|入金済み|入金済|支払い済み|発送待ち"),
+        已支付|待发货|处理中|买家已付款，等待卖家发货|pagato|in lavorazione|入金済み|入金済|支払い済み|発送待ち|\
+        待出货|pago|processando|em processamento|betaald|in behandeling|opłacone|w trakcie realizacji|결제완료|배송준비중"),
     (Status::Shipped, "shipped|fulfilled|delivered|versendet|versandt|geliefert|zugestellt|expédié|expédiée|livré|livrée|enviado|entregado|\
-        已发货|待收货|已签收|卖家已发货，等待买家确认|spedito|consegnato|evaso|発送済み|発送済|出荷済み|出荷済|配達完了"),
-    (Status::Completed, "completed|complete|closed|abgeschlossen|fertiggestellt|terminé|terminée|completado|已完成|交易成功|completato|完了"),
+        已发货|待收货|已签收|卖家已发货，等待买家确认|spedito|consegnato|evaso|発送済み|発送済|出荷済み|出荷済|配達完了|\
+        已出货|enviada|entregue|verzonden|geleverd|wysłane|dostarczone|배송중|배송완료"),
+    (Status::Completed, "completed|complete|closed|abgeschlossen|fertiggestellt|terminé|terminée|completado|已完成|交易成功|completato|完了|\
+        concluído|concluída|afgerond|voltooid|zrealizowane|구매확정"),
     (Status::Cancelled, "cancelled|canceled|voided|failed|storniert|fehlgeschlagen|annulé|annulée|échoué|échouée|cancelado|fallido|已取消|\
-        已关闭|交易关闭|annullato|fallito|キャンセル|キャンセル済み|注文取消し"),
-    (Status::Refunded, "refunded|refunding|erstattet|rückerstattet|remboursé|remboursée|reembolsado|已退款|rimborsato|返金済み|返金済"),
+        已关闭|交易关闭|annullato|fallito|キャンセル|キャンセル済み|注文取消し|cancelada|geannuleerd|mislukt|anulowane|취소|주문취소"),
+    (Status::Refunded, "refunded|refunding|erstattet|rückerstattet|remboursé|remboursée|reembolsado|已退款|rimborsato|返金済み|返金済|\
+        reembolsada|terugbetaald|zwrócone|환불완료"),
 ];
 const NOT_SHIPPED: &str = "unfulfilled|unshipped|not shipped|pending|restocked|offen|nicht versendet|non expédié|no enviado|未发货|待发货|\
-        non spedito|da spedire|未発送|未出荷|発送待ち";
+        non spedito|da spedire|未発送|未出荷|発送待ち|未出货|待出货";
 const PARTLY_SHIPPED: &str =
     "partially shipped|partially fulfilled|partial|teilweise versendet|部分发货|parzialmente spedito|一部発送";
 const PARTLY_PAID: &str =
@@ -41,7 +49,7 @@ fn is_among(words: &str, word: &str) -> bool {
 
 fn word(row: &FieldRow<'_>, field: ColumnField) -> String {
     // WooCommerce stores `wc-on-hold`.
-    row.raw(field).to_lowercase().trim_start_matches("wc-").replace(['_', '-'], " ")
+    in_simplified(row.raw(field).to_lowercase().trim_start_matches("wc-").replace(['_', '-'], " "))
 }
 
 fn meaning(word: &str) -> Option<Status> {

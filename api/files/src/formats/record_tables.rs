@@ -1,12 +1,13 @@
-//! Recognises tables of customers, orders and tracking numbers, and chooses their reader.
+//! Recognises tables of customers, orders and tracking numbers, and chooses the reader of a table without goods.
 
 use super::{
     CurrencyRule, ImportKind, Properties, RowReader,
     customers::Customers,
+    gift_cards,
     order_cells::AMOUNTS,
     orders::Orders,
     own_customers::{self, OwnCustomers},
-    packed_items, spreadsheet,
+    packed_items, reviews, spreadsheet,
     tracking::Parcels,
 };
 use crate::{
@@ -74,6 +75,7 @@ pub fn reader(
     let mut properties = Properties::new(name, title, ImportKind::Orders);
     properties.has_points = format.is_some_and(|format| format.has_points);
     properties.prices = fields.all(&AMOUNTS);
+    properties.prices.extend(fields.find(ColumnField::Balance));
     properties.dates =
         fields.all(&[ColumnField::Date, ColumnField::PaidAt, ColumnField::ShippedAt, ColumnField::CancelledAt]);
     if fields.has(ColumnField::Currency) {
@@ -88,6 +90,8 @@ pub fn reader(
         }
         TableMode::Tracking => Box::new(Parcels::new(Properties { kind: ImportKind::Tracking, ..properties }, fields)),
         TableMode::Orders => Box::new(Orders::new(properties, fields, columns)),
+        TableMode::Reviews => reviews::assigned(properties, fields),
+        TableMode::GiftCards => gift_cards::assigned(properties, fields),
         TableMode::Products | TableMode::Changes => spreadsheet::unassigned(columns),
     }
 }

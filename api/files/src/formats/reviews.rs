@@ -27,6 +27,8 @@ const PROGRAMS: [(&str, &str, &str); 4] = [
     ("comment_author", "woocommerce_reviews", "WooCommerce reviews"),
     ("review_score", "woocommerce_reviews", "WooCommerce reviews"),
 ];
+/// Judge.me's handle for reviews of the shop as a whole. Its exports may also leave the cell empty.
+const SHOP_HANDLE: &str = "judgeme-shop-reviews";
 
 struct ReviewRows {
     properties: Properties,
@@ -50,6 +52,8 @@ struct ReviewRows {
     /// The position of each review by its id in the file.
     positions: HashMap<String, usize>,
     answers: Vec<AnsweringRow>,
+    /// Row and line of the first review of the shop as a whole, and their number.
+    of_shop: Option<([u64; 2], u64)>,
 }
 
 /// A WordPress comment below a review. It can precede that review in the file.
@@ -96,10 +100,37 @@ pub fn recognise(header: &mut Columns) -> Option<Box<dyn RowReader>> {
         user: columns.peek(&["user_id"]),
         positions: HashMap::new(),
         answers: Vec::new(),
+        of_shop: None,
     };
 
     header.take_only(|at| columns.is_used(at));
     Some(Box::new(rows))
+}
+
+/// Returns the reader of a plain table.
+pub fn assigned(properties: Properties, fields: FieldColumns) -> Box<dyn RowReader> {
+    Box::new(ReviewRows {
+        properties: Properties { kind: ImportKind::Reviews, currency: CurrencyRule::InFile, ..properties },
+        handle: fields.find(ColumnField::Product),
+        sku: fields.find(ColumnField::Sku),
+        product_id: None,
+        product_title: fields.find(ColumnField::Title),
+        rating: fields.find(ColumnField::Rating),
+        title: fields.find(ColumnField::ReviewTitle),
+        text: fields.find(ColumnField::Review),
+        author: fields.find(ColumnField::Name),
+        date: fields.find(ColumnField::Date),
+        status: fields.find(ColumnField::Status),
+        reply: fields.find(ColumnField::Reply),
+        pictures: fields.find(ColumnField::Pictures),
+        id: fields.find(ColumnField::Id),
+        parent: None,
+        user: None,
+        positions: HashMap::new(),
+        answers: Vec::new(),
+        of_shop: None,
+        fields,
+    })
 }
 
 /// Reads `4`, and the `4.0` or `4,0` of a spreadsheet.
@@ -112,7 +143,7 @@ impl ReviewRows {
     /// Returns `None` for a review that the other shop has discarded. An unknown word publishes nothing.
     fn status(&self, cells: &Cells<'_>) -> Option<ReviewStatus> {
         match key(cells.text(self.status)).as_str() {
-            "" | "ok" | "published" | "approved" | "1" | "true" | "yes" => Some(ReviewStatus::Published),
+            "" | "ok" | "published" | "approved" | "active" | "1" | "true" | "yes" => Some(ReviewStatus::Published),
             "spam" | "trash" | "post-trashed" | "rejected" => None,
             _ => Some(ReviewStatus::Pending),
         }
@@ -179,7 +210,13 @@ impl RowReader for ReviewRows {
             return self.answers.push(AnsweringRow { row, line, parent: code(self.parent), author: author_name, text });
         }
 
-        if cells.are_empty(&[self.handle, self.sku, self.product_id, self.product_title]) {
+        let lacks_product = cells.are_empty(&[self.handle, self.sku, self.product_id, self.product_title]);
+        let is_of_judgeme = self.properties.name == "judgeme_reviews" && self.handle.is_some();
+        if is_of_judgeme && (lacks_product || cells.text(self.handle) == SHOP_HANDLE) {
+            self.of_shop.get_or_insert(([row, line], 0)).1 += 1;
+            return;
+        }
+        if lacks_product {
             let message = "the review names no product: enter its product_handle or its sku";
             return shelf.problems.skip(&cells.place(self.handle.or(self.sku)), ProblemCode::MissingValue, message);
         }
@@ -216,6 +253,14 @@ impl RowReader for ReviewRows {
     }
 
     fn finish(&mut self, shelf: &mut Shelf) {
+        if let Some(([row, line], count)) = self.of_shop {
+            let place = CellPlace { row, line, column: "product_handle", value: "" };
+            let message = format!(
+                "reviews of the shop as a whole have no product, and are left out (cases in this file: {count})"
+            );
+            shelf.problems.leave_out(&place, ProblemCode::ShopReviews, message);
+        }
+
         for AnsweringRow { row, line, parent, author, text } in self.answers.drain(..) {
             let place = CellPlace { row, line, column: "", value: &author };
             let review = self.positions.get(&parent).and_then(|at| shelf.catalogue.reviews.get_mut(*at));

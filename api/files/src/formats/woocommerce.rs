@@ -3,7 +3,7 @@
 //!
 //! Variations name their product by SKU or id, and can be far away from it.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use agora_domain::catalogue::VARIANTS_MAX;
 
@@ -19,11 +19,11 @@ use crate::{
     table::{CellPlace, Cells, ColumnIndex, Columns},
 };
 
-const TYPE: &[&str] = &["type", "typ", "tipo", "类型", "тип"];
-const SKU: &[&str] = &["sku", "artikelnummer", "ugs", "артикул"];
-const NAME: &[&str] = &["name", "nom", "nombre", "名称", "имя"];
-const PUBLISHED: &[&str] = &["published", "veröffentlicht", "publié", "publicado", "已发布", "опубликован"];
-const REGULAR_PRICE: &[&str] = &[
+pub const TYPE: &[&str] = &["type", "typ", "tipo", "类型", "тип"];
+pub const SKU: &[&str] = &["sku", "artikelnummer", "ugs", "артикул"];
+pub const NAME: &[&str] = &["name", "nom", "nombre", "名称", "имя"];
+pub const PUBLISHED: &[&str] = &["published", "veröffentlicht", "publié", "publicado", "已发布", "опубликован"];
+pub const REGULAR_PRICE: &[&str] = &[
     "regular price",
     "regulärer preis",
     "normaler preis",
@@ -32,25 +32,25 @@ const REGULAR_PRICE: &[&str] = &[
     "常规售价",
     "базовая цена",
 ];
-const SALE_PRICE: &[&str] =
+pub const SALE_PRICE: &[&str] =
     &["sale price", "angebotspreis", "tarif promo", "precio rebajado", "促销价格", "акционная цена"];
-const SALE_STARTS: &[&str] = &[
+pub const SALE_STARTS: &[&str] = &[
     "date sale price starts",
     "datum, an dem angebotspreis beginnt",
     "date de début de promo",
     "día en que empieza el precio rebajado",
     "促销开始日期",
 ];
-const SALE_ENDS: &[&str] = &[
+pub const SALE_ENDS: &[&str] = &[
     "date sale price ends",
     "datum, an dem angebotspreis endet",
     "date de fin de promo",
     "día en que termina el precio rebajado",
     "促销截止日期",
 ];
-const STOCK: &[&str] = &["stock", "lager", "bestand", "lagerbestand", "inventario", "库存", "запасы"];
-const IN_STOCK: &[&str] = &["in stock?", "vorrätig?", "en stock ?", "¿en inventario?", "有货?", "в наличии?"];
-const VISIBILITY: &[&str] = &[
+pub const STOCK: &[&str] = &["stock", "lager", "bestand", "lagerbestand", "inventario", "库存", "запасы"];
+pub const IN_STOCK: &[&str] = &["in stock?", "vorrätig?", "en stock ?", "¿en inventario?", "有货?", "в наличии?"];
+pub const VISIBILITY: &[&str] = &[
     "visibility in catalog",
     "sichtbarkeit im katalog",
     "visibilité dans le catalogue",
@@ -58,11 +58,11 @@ const VISIBILITY: &[&str] = &[
     "在列表页可见",
     "видимость в каталоге",
 ];
-const TAX_STATUS: &[&str] =
+pub const TAX_STATUS: &[&str] =
     &["tax status", "steuerstatus", "état de la tva", "estado del impuesto", "税状态", "статус налога"];
-const TAX_CLASS: &[&str] =
+pub const TAX_CLASS: &[&str] =
     &["tax class", "steuerklasse", "classe de tva", "classe tva", "clase de impuesto", "税类", "налоговый класс"];
-const BACKORDERS: &[&str] = &[
+pub const BACKORDERS: &[&str] = &[
     "backorders allowed?",
     "lieferrückstande erlaubt?",
     "lieferrückstände erlaubt?",
@@ -71,12 +71,12 @@ const BACKORDERS: &[&str] = &[
     "允许缺货下单?",
     "задержанный заказ возможен?",
 ];
-const CATEGORIES: &[&str] = &["categories", "kategorien", "catégories", "categorías", "分类", "категории"];
-const TAGS: &[&str] = &["tags", "schlagwörter", "étiquettes", "etiquetas", "标签", "метки"];
-const IMAGES: &[&str] = &["images", "bilder", "imágenes", "图片", "изображения"];
-const PARENT: &[&str] = &["parent", "übergeordnetes produkt", "superior", "principal", "父级", "родительский"];
-const DESCRIPTION: &[&str] = &["description", "beschreibung", "descripción", "描述", "описание"];
-const SHORT_DESCRIPTION: &[&str] = &[
+pub const CATEGORIES: &[&str] = &["categories", "kategorien", "catégories", "categorías", "分类", "категории"];
+pub const TAGS: &[&str] = &["tags", "schlagwörter", "étiquettes", "etiquetas", "标签", "метки"];
+pub const IMAGES: &[&str] = &["images", "bilder", "imágenes", "图片", "изображения"];
+pub const PARENT: &[&str] = &["parent", "übergeordnetes produkt", "superior", "principal", "父级", "родительский"];
+pub const DESCRIPTION: &[&str] = &["description", "beschreibung", "descripción", "描述", "описание"];
+pub const SHORT_DESCRIPTION: &[&str] = &[
     "short description",
     "kurzbeschreibung",
     "description courte",
@@ -84,13 +84,14 @@ const SHORT_DESCRIPTION: &[&str] = &[
     "简短描述",
     "краткое описание",
 ];
-const BRANDS: &[&str] = &["brands", "marken", "marques", "marcas", "品牌", "бренды"];
-const WEIGHTS: &[&str] = &["weight", "gewicht", "poids", "peso", "重量", "вес"];
+pub const BRANDS: &[&str] = &["brands", "marken", "marques", "marcas", "品牌", "бренды"];
+pub const WEIGHTS: &[&str] = &["weight", "gewicht", "poids", "peso", "重量", "вес"];
 
 /// Words for *attribute* in the names of columns, and those for its values and its name.
-const ATTRIBUTES: &[&str] = &["attribut", "atributo", "属性", "атрибут"];
-const VALUES: &[&str] = &["value", "wert", "valeur", "valor", "值", "значени"];
-const NAMES: &[&str] = &["name", "nom", "名", "имя", "назван"];
+const ATTRIBUTES: &[&str] = &["attribut", "atributo", "属性", "атрибут", "eigenschap", "atrybut", "속성"];
+const VALUES: &[&str] =
+    &["value", "wert", "valeur", "valor", "值", "значени", "valuta", "waarde", "wartości", "値", "값"];
+const NAMES: &[&str] = &["name", "nom", "名", "имя", "назван", "naam", "nazwa", "이름"];
 
 /// Maximum number of variants that are made for the variations of a file that stand for several values.
 const SPREAD_VARIANTS_MAX: usize = 100_000;
@@ -142,6 +143,7 @@ pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {
         attributes,
         products: Vec::new(),
         by_key: HashMap::new(),
+        failed_keys: HashSet::new(),
         variations: Vec::new(),
         inherited: HashMap::new(),
         spread_room: SPREAD_VARIANTS_MAX,
@@ -188,6 +190,8 @@ struct Woocommerce {
     products: Vec<ImportedProduct>,
     /// Position in `products` by SKU, and by id in the form `id:44`.
     by_key: HashMap<String, usize>,
+    /// The SKUs and ids of the products that are not imported.
+    failed_keys: HashSet<String>,
     variations: Vec<Variation>,
     /// By the position of a variable product.
     inherited: HashMap<usize, Inherited>,
@@ -240,6 +244,12 @@ impl Woocommerce {
         cells.text(self.type_).split(',').any(|word| word.trim().eq_ignore_ascii_case(name))
     }
 
+    /// Returns the texts by which a variation can name the product of a row.
+    fn keys(&self, cells: &Cells<'_>) -> Vec<String> {
+        let keys = [unescape_code(cells.text(self.sku)).to_owned(), format!("id:{}", whole_id(cells.text(self.id)))];
+        keys.into_iter().filter(|key| !key.is_empty() && key != "id:").collect()
+    }
+
     fn is_draft(&self, cells: &Cells<'_>) -> bool {
         whole_id(cells.text(self.published)) == "-1"
     }
@@ -283,8 +293,7 @@ impl Woocommerce {
             .find(|key| !key.is_empty())
             .unwrap_or(unescape_text(cells.text(self.name)))
             .to_owned();
-        let keys = [sku.to_owned(), format!("id:{id}")].into_iter().filter(|key| !key.is_empty() && key != "id:");
-        self.by_key.extend(keys.map(|key| (key, self.products.len())));
+        self.by_key.extend(self.keys(cells).into_iter().map(|key| (key, self.products.len())));
         let status = if self.is_draft(cells) { None } else { shelf.status(cells, self.published) };
         // `catalog` is in lists only and `search` in the search only. Here the lists decide for both.
         let listed = [("visible", true), ("catalog", true), ("search", false), ("hidden", false)];
@@ -518,6 +527,7 @@ impl RowReader for Woocommerce {
             shelf.problems.leave_out(&cells.place(self.type_), ProblemCode::NotSupported, message);
         } else if cells.text(self.name).is_empty() && !is_variation {
             shelf.problems.skip(&cells.place(self.name), ProblemCode::MissingTitle, "the product has no name");
+            self.note_rejected(cells);
         } else if is_variable {
             let has_stock = !cells.text(self.stock).is_empty();
             let inherited = Inherited { weight_g: self.weight_g(cells, shelf), has_stock, values: self.values(cells) };
@@ -538,6 +548,10 @@ impl RowReader for Woocommerce {
         }
     }
 
+    fn note_rejected(&mut self, cells: &Cells<'_>) {
+        self.failed_keys.extend(self.keys(cells));
+    }
+
     fn finish(&mut self, shelf: &mut Shelf) {
         let column = self.parent_name.clone();
         let mut variations = std::mem::take(&mut self.variations);
@@ -549,7 +563,13 @@ impl RowReader for Woocommerce {
             }
             let ImportedVariant { row, line, .. } = variation.variant;
             let place = CellPlace { row, line, column: &column, value: &variation.parent };
-            let message = "no product in this file has this SKU or id";
+            let message = if self.failed_keys.contains(&variation.parent) {
+                "the row of its product has an error: correct that first"
+            } else if variation.parent.is_empty() {
+                "the variation names no product: enter its SKU in a column Parent"
+            } else {
+                "no product in this file has this SKU or id"
+            };
             shelf.problems.skip(&place, ProblemCode::UnknownParent, message);
         }
         for mut product in std::mem::take(&mut self.products) {

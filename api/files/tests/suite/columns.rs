@@ -36,11 +36,11 @@ fn unknown_columns_get_proposals_and_samples() {
     let file = read(table, "default_code=sku,3=price");
     assert_eq!((open(&file).len(), prices(&file)), (0, vec![8_525]));
 
-    let table = "Cennik;;\nNazwa;Indeks;Cena\nKubek;K-1;9,90\n";
+    let table = "Hinnasto;;\nNimi;Tunnus;Hinta\nMuki;K-1;9,90\n";
     let file = read(table, "");
     assert_eq!(open(&file), ["map 1=ignore,2=ignore,3=ignore"]);
     assert_eq!((file.header_row, file.ignored_columns.len(), prices(&file).len()), (Some(2), 3, 0));
-    assert_eq!(prices(&read(table, "nazwa=title,indeks=sku,cena=price")), [990]);
+    assert_eq!(prices(&read(table, "nimi=title,tunnus=sku,hinta=price")), [990]);
 }
 
 /// objectstack-ai/objectstack#2807, buckets/application#460

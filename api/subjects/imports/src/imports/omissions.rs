@@ -1,8 +1,12 @@
 //! Names the columns that an import reads but does not write, because of its options or its sender.
 
+use std::collections::HashSet;
+
 use agora_actors::ReadView;
 use agora_api_base::response::problem::ApiResult;
-use agora_files::{CellPlace, ImportedVariant, ProblemCode, ReadFile};
+use agora_files::{CellPlace, Effect, ImportedVariant, ProblemCode, ReadFile};
+
+use super::price_lists;
 
 const OMISSIONS: [(&str, ProblemCode, &str); 3] = [
     ("Price", ProblemCode::ValuesKept, "SKUs that the shop has keep their prices, unless you choose to change them"),
@@ -20,8 +24,10 @@ const OMISSIONS: [(&str, ProblemCode, &str); 3] = [
 /// 500 when the rows cannot be read.
 pub fn report(file: &mut ReadFile, view: &ReadView, changes_prices: bool, adds_costs: bool) -> ApiResult<()> {
     let mut found: [Option<(ImportedVariant, u64)>; 3] = Default::default();
+    let mut existing_rows = HashSet::new();
     for variant in file.catalogue.variants() {
         let sku = view.sku_by_code(&variant.sku_code)?;
+        existing_rows.extend(sku.is_some().then_some(variant.row));
         let has_other_price = sku.as_ref().is_some_and(|sku| sku.terms.price != variant.price.0);
         let has_other_stock = sku.zip(variant.on_hand).is_some_and(|(sku, units)| {
             let may_be_booked = !variant.located.is_empty() && units > sku.on_hand_units;
@@ -39,5 +45,18 @@ pub fn report(file: &mut ReadFile, view: &ReadView, changes_prices: bool, adds_c
         let place = CellPlace { row: first.row, line: first.line, column, value: &first.sku_code };
         file.problems.keep(&place, code, format!("{message} (cases in this file: {count})"));
     }
-    Ok(())
+
+    reword_effects(file, &existing_rows);
+    price_lists::report_left_out(file, view)
+}
+
+/// The reader of a file describes what happens to a new SKU. One that the shop has keeps its stock and its switches.
+fn reword_effects(file: &mut ReadFile, existing_rows: &HashSet<u64>) {
+    for problem in &mut file.problems.kept {
+        let is_replacement = matches!(problem.code, ProblemCode::NegativeStock | ProblemCode::UnknownWord);
+        if is_replacement && problem.effect == Effect::Changed && existing_rows.contains(&problem.row) {
+            let cause = problem.message.split(':').next().unwrap_or_default();
+            problem.message = format!("{cause}: the shop has this SKU already, and keeps its own value");
+        }
+    }
 }

@@ -14,8 +14,8 @@ use agora_api_base::{
 };
 use agora_domain::{Currency, ErrorText, catalogue::CompareAtKind, people::Permission};
 use agora_files::{
-    AmountUnit, ColumnField, ColumnMap, DateOrder, DecimalMark, FileReport, ImportAnswers, MarketCurrencies, PriceTag,
-    ReadFile, TableMode, TextEncoding,
+    AmountUnit, ColumnField, ColumnMap, DateOrder, DecimalMark, FileReport, ImportAnswers, ImportKind,
+    MarketCurrencies, PriceTag, ReadFile, TableMode, TextEncoding,
 };
 use serde_json::Value;
 
@@ -86,7 +86,9 @@ pub fn answers(query: &Query<'_>) -> ApiResult<ImportAnswers> {
         currency: query.read("currency", "a currency such as EUR", read::<Currency>)?.flatten(),
         unit: query.read("unit", "major or minor", read::<AmountUnit>)?.flatten(),
         map: query.read("map", map, read::<ColumnMap>)?.flatten(),
-        mode: query.read("mode", "products, changes, customers, orders or tracking", read::<TableMode>)?.flatten(),
+        mode: query
+            .read("mode", "products, changes, customers, orders, tracking, reviews or gift_cards", read::<TableMode>)?
+            .flatten(),
         dates: query.read("dates", "dmy or mdy", read::<DateOrder>)?.flatten(),
         compare_at: query.read("compare_at", "unknown, prior or recommended", kind)?.flatten(),
         is_compare_at_unknown: query.get("compare_at").is_some_and(|text| text == "unknown"),
@@ -144,7 +146,13 @@ pub async fn preview(mut call: Call) -> ApiResult<Json<FileReport<'static>>> {
     let adds_settings = access::may_also(&call, Permission::SettingsWrite);
     let adds_costs = access::may_also(&call, Permission::StockWrite);
     let read = file.read(&call.api, answers, move |packed, file| -> ApiResult<Contents> {
-        let (mut file, _) = tables::complete(&shop, packed, file, given, update_prices)?;
+        let (mut file, _) = tables::complete(&shop, packed, file, given.clone(), update_prices)?;
+        // Somebody who may import only customers must see the question too.
+        let is_proposed = matches!(file.kind, ImportKind::Reviews | ImportKind::GiftCards) && file.has_open_mode();
+        if is_proposed && access::check_may_write(caller, file.kind).is_err() {
+            file = tables::read_as(TableMode::Customers, packed, given)?;
+            file.ask_for_mode(true);
+        }
         access::check_may_write(caller, file.kind)?;
         tables::doubt_mode(&mut file, &shop.read_local()?, update_prices)?;
         MissingSettings::find(&mut file, &rules, adds_settings);
@@ -154,8 +162,8 @@ pub async fn preview(mut call: Call) -> ApiResult<Json<FileReport<'static>>> {
         let locations = ShopLocations::of(&shop)?;
         file.check_locations(|name| locations.problem(name));
         products::rehearse(&mut file, &rules);
-        products::compare(&mut file, &shop.read_local()?)?;
         omissions::report(&mut file, &shop.read_local()?, update_prices == Some(true), adds_costs)?;
+        products::compare(&mut file, &shop.read_local()?)?;
         price_lists::rehearse(&mut file, &shop)?;
         add_current_prices(&mut file, &shop.read_local()?, listed)?;
         Ok(Contents::Goods(Box::new(Json::new(&file.report(listed)))))

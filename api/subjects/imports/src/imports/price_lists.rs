@@ -20,7 +20,9 @@ use agora_domain::{
     document::{DocumentBody, DocumentRequest},
     time::Timestamp,
 };
-use agora_files::{ExportedPriceList, ImportedPriceList, PriceListChange, ProductRequest, ReadFile, RowIssue};
+use agora_files::{
+    CellPlace, ExportedPriceList, ImportedPriceList, PriceListChange, ProblemCode, ProductRequest, ReadFile, RowIssue,
+};
 
 use super::{
     levels::unknown,
@@ -91,17 +93,46 @@ pub async fn write(
     }
 }
 
-/// Returns whether an exported list comes from another shop, and this one lacks it. So an old file does
-/// not bring back a list under its former code.
+/// Returns what the shop gets of an exported list: all of one that comes from another shop and is new here, and
+/// otherwise the prices of SKUs that an undo has removed. So an old file does not bring back old prices, or a list
+/// under its former code.
 ///
 /// # Errors
 /// 500 when the rows cannot be read.
-pub fn is_new(view: &ReadView, list: &ExportedPriceList) -> ApiResult<bool> {
-    let is_own = match list.sample {
-        Some(id) => view.sku(id)?.is_some(),
-        None => false,
-    };
-    Ok(!is_own && stored_list(view, list.body["code"].as_str().unwrap_or_default())?.is_none())
+pub fn missing_part(view: &ReadView, list: &ExportedPriceList) -> ApiResult<Option<ExportedPriceList>> {
+    let sku = |id: Option<SkuId>| id.map_or(Ok(None), |id| view.sku(id));
+    if sku(list.sample)?.is_none() && !is_stored(view, list)? {
+        return Ok(Some(list.clone()));
+    }
+
+    let mut prices = Vec::new();
+    for price in &list.prices {
+        let is_undone = sku(price.exported_sku)?.is_some_and(|sku| sku.terms.is_discarded());
+        prices.extend(is_undone.then(|| price.clone()));
+    }
+    Ok((!prices.is_empty()).then(|| ExportedPriceList { prices, body: list.body.clone(), ..*list }))
+}
+
+fn is_stored(view: &ReadView, list: &ExportedPriceList) -> ApiResult<bool> {
+    Ok(view.document_by_code::<PriceList>(list.body["code"].as_str().unwrap_or_default())?.is_some())
+}
+
+/// Names the lists in the shop's own export that it no longer has, and does not get back as a whole.
+///
+/// # Errors
+/// 500 when the rows cannot be read.
+pub fn report_left_out(file: &mut ReadFile, view: &ReadView) -> ApiResult<()> {
+    for (code, list) in &file.catalogue.exported_lists {
+        let is_whole = missing_part(view, list)?.is_some_and(|part| part.prices.len() == list.prices.len());
+        if !is_whole && !is_stored(view, list)? {
+            let (row, line) = list.place;
+            let place = CellPlace { row, line, column: "Price list", value: code };
+            let message = "this shop has written the file, and has since renamed or removed the price list: its \
+                           unedited prices are left out. To create it again, remove the column SKU id";
+            file.problems.leave_out(&place, ProblemCode::ListLeftOut, message);
+        }
+    }
+    Ok(())
 }
 
 /// Adds to a preview the lists whose terms the import would reject.
@@ -130,7 +161,7 @@ fn plan(
     rules: PriceRules,
 ) -> ApiResult<Result<PriceListPlan, RowIssue>> {
     let view = api.shop.read_local()?;
-    let list = &list.for_shop(list.exported.as_ref().map_or(Ok(false), |exported| is_new(&view, exported))?);
+    let list = &list.for_shop(list.exported.as_ref().map_or(Ok(None), |exported| missing_part(&view, exported))?);
     let (mut skus, mut plan) = (HashMap::<&str, SkuId>::new(), PriceListPlan::default());
     for price in &list.prices {
         match view.sku_by_code(&price.sku_code)? {

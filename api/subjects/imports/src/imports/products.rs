@@ -81,8 +81,8 @@ pub fn compare(file: &mut ReadFile, view: &ReadView) -> ApiResult<()> {
         })
     });
     for (code, list) in std::mem::take(&mut file.catalogue.exported_lists) {
-        if price_lists::is_new(view, &list)? {
-            file.catalogue.exported_lists.insert(code, list);
+        if let Some(part) = price_lists::missing_part(view, &list)? {
+            file.catalogue.exported_lists.insert(code, part);
         }
     }
     failure.map_or(Ok(()), Err)

@@ -22,14 +22,14 @@ use agora_api_base::{
 use agora_domain::{
     ErrorText, Uid,
     catalogue::{ImportCounts, ImportReading},
-    document::{AUDIT_LEVEL, DocumentBody, DocumentId, DocumentRequest},
+    document::{AUDIT_LEVEL, DocumentBody, DocumentId, DocumentRequest, GUARDS_LEVEL},
     id::PrefixedId,
     media::FILE_NAME_CHARS_MAX,
     payments::GiftCard,
     people::Permission,
     reviews::Review,
 };
-use agora_files::{ImportAnswers, ImportKind, ReadFile};
+use agora_files::{ColumnField, ImportAnswers, ImportKind, ReadFile, TableMode};
 use serde_json::json;
 use tokio::time::Instant;
 
@@ -53,6 +53,8 @@ struct FilePlan {
     has_opening_stock: bool,
     /// Whether some gift cards get new codes, which leave the shop only by e-mail.
     sends_codes: bool,
+    /// Whether `kind` is only a proposal.
+    has_open_mode: bool,
     open: Vec<FieldError>,
 }
 
@@ -82,6 +84,7 @@ impl FilePlan {
                 .variants()
                 .any(|variant| variant.on_hand > Some(0) || !variant.located.is_empty()),
             sends_codes: file.catalogue.gift_cards.iter().any(|card| card.email.is_some()),
+            has_open_mode: file.has_open_mode(),
             open: open
                 .map(|question| {
                     let name = question.id.name();
@@ -124,7 +127,14 @@ pub async fn start(mut call: Call) -> ApiResult<Accepted<DocumentView<Import>>> 
     let (mut plan, table) = planned?;
     plan.answers.adds_settings &= access::may_also(&call, Permission::SettingsWrite);
     plan.answers.adds_costs &= access::may_also(&call, Permission::StockWrite);
+    // What these kinds need would be the wrong reason to refuse a table of customers.
+    if plan.has_open_mode && matches!(plan.kind, ImportKind::Reviews | ImportKind::GiftCards) {
+        return Err(Problem::invalid_all(plan.open));
+    }
     access::check_may_write(call.caller, plan.kind)?;
+    if table.as_ref().is_some_and(has_new_assignment) {
+        call.require_level(GUARDS_LEVEL)?;
+    }
     if plan.kind == ImportKind::GiftCards {
         call.require_level(GiftCard::KIND.level)?;
         if !approval_rules(&call, &call.api.shop.read_local()?)?.is_owner() {
@@ -181,6 +191,12 @@ pub async fn start(mut call: Call) -> ApiResult<Accepted<DocumentView<Import>>> 
     // Receiving and storing the file have time limits of their own.
     call.deadline = Instant::now() + Duration::from_millis(call.api.config.request_timeout_ms);
     show(&sent.write(&call, DocumentRequest::create(&import).into()).await?)
+}
+
+/// Whether a table has a mode or a field that a leader of release 0.9 does not know.
+fn has_new_assignment(table: &ImportTable) -> bool {
+    let has_new_mode = [TableMode::Reviews, TableMode::GiftCards].iter().any(|mode| mode.name() == table.mode);
+    has_new_mode || table.map.as_ref().is_some_and(|map| map.contains(ColumnField::Attribute.name()))
 }
 
 /// Rejects a file before it is read and stored. The write decides the limit.

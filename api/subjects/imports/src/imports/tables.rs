@@ -41,6 +41,17 @@ pub fn complete(
     Ok((file, table))
 }
 
+/// Reads a plain table again, in a mode that the client has not named.
+///
+/// # Errors
+/// 500 when the file cannot be read again.
+pub fn read_as(mode: TableMode, packed: &PackedFile, answers: ImportAnswers) -> ApiResult<ReadFile> {
+    let answers = ImportAnswers { mode: Some(mode), ..answers };
+    let mut file = agora_files::read(&|| Ok(packed.open()), &answers).map_err(Problem::storage)?;
+    file.questions.retain(|question| question.id != QuestionId::Mode);
+    Ok(file)
+}
+
 /// Whether the import waits for the newer questions. Programs from before these cannot answer them.
 fn may_wait(view: &ReadView, update_prices: Option<bool>) -> ApiResult<bool> {
     Ok(update_prices.is_none() && view.is_set_up()?)
@@ -97,17 +108,24 @@ fn complete_table(
         drop(file);
         file = agora_files::read(&|| Ok(packed.open()), &answers).map_err(Problem::storage)?;
     }
+
+    // Repeating an import changes nothing, whatever was sold since.
+    let hash = packed.hash.to_hex().to_string();
+    let is_repeated = earlier.iter().any(|table| table.file == hash && table.mode == TableMode::Products.name());
+    if answers.mode.is_none() && !is_repeated && is_former_list_of_changes(&view, &file)? {
+        drop(file);
+        file = read_as(TableMode::Changes, packed, answers.clone())?;
+    }
+
     let Some(table) = &mut file.table else { return Ok((file, None)) };
     table.is_remembered = remembered.is_some();
     let stored = ImportTable {
         header: format!("{header:x}"),
-        file: packed.hash.to_hex().to_string(),
+        file: hash,
         map: answers.map.is_some().then(|| table.settled_map().to_string()),
         mode: table.mode.name().to_owned(),
     };
     let has_both_modes = table.mode == TableMode::Products && table.allows(TableMode::Changes);
-    // Repeating an import changes nothing, whatever was sold since.
-    let is_repeated = earlier.iter().any(|table| table.file == stored.file && table.mode == stored.mode);
     if answers.map.is_none() {
         let locations = ShopLocations::of(shop)?;
         file.ask_for_locations(|name| locations.adds_up(name));
@@ -122,6 +140,21 @@ fn complete_table(
         file.ask_for_mode(may_wait);
     }
     Ok((file, Some(stored)))
+}
+
+/// Returns whether an earlier release reads a table of products as a list of changes, and the shop has all its
+/// SKUs. A program then sends it for its stock.
+fn is_former_list_of_changes(view: &ReadView, file: &ReadFile) -> ApiResult<bool> {
+    if !file.table.as_ref().is_some_and(|table| table.was_list_of_changes) {
+        return Ok(false);
+    }
+
+    for variant in file.catalogue.variants() {
+        if view.sku_by_code(&variant.sku_code)?.is_none() {
+            return Ok(false);
+        }
+    }
+    Ok(!file.catalogue.products.is_empty())
 }
 
 /// Returns the latest tables with a header, newest first.
