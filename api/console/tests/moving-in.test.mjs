@@ -44,3 +44,20 @@ test('an imported customer has her past order, and is a customer since its day',
   await page.getByRole('link', { name: number }).click();
   await page.getByText('Tote bag').waitFor();
 });
+
+test('a table of codes and balances waits for its kind, and its columns can be assigned', async () => {
+  const table = `Code,Balance,Email,Loppuu\nCARD${run}XY,20.00,holder-${run}@example.com,2099-12-31`;
+  await visit({ bypassCSP: true });
+  await signIn();
+  await open('/import');
+  await page.setInputFiles('input[type=file]', { name: 'cards.csv', mimeType: 'text/csv', buffer: Buffer.from(table) });
+
+  await page.getByText('The table can be read in several ways.').waitFor();
+  await page.getByLabel('What the table does').selectOption({ label: 'Adds reviews' });
+  await page.getByText('Reviews need a product, stars and a date.').waitFor();
+
+  await page.getByLabel('What the table does').selectOption({ label: 'Adds gift cards' });
+  await page.getByLabel('Loppuu').selectOption({ label: 'Valid until' });
+  await page.getByRole('button', { name: 'Import 1 gift card' }).waitFor();
+  await assertAccessible('the columns of gift cards');
+});
