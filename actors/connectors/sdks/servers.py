@@ -151,7 +151,7 @@ class Shop:
         if method == "PATCH":
             headers["If-Match"] = "*"
         response = send(method, f"{self.url}/api/v2{path}", json.dumps(body).encode() if body else b"", headers)
-        assert response.start in ("200", "201"), response
+        assert response.start in ("200", "201", "202"), response
         return json.loads(response.body)
 
     def wait_for(self, path: str, status: str) -> Any:
