@@ -144,6 +144,7 @@ export const requests = {
   } },
   "/config/refunds": { method: "PATCH", fields: {
     "approval_above_minor": {"kind":"money","max":1000000000000000,"nullable":true},
+    "card_sales_limited": {"kind":"switch"},
     "four_eyes": {"kind":"switch"},
     "refunds_daily_limit_minor": {"kind":"money","max":1000000000000000,"nullable":true},
     "test_money_blocked": {"kind":"switch","nullable":true},

@@ -209,7 +209,7 @@ async fn cancel(bench: &Bench, order_no: &str) {
 /// Waits until the tasks name these quantities of missing units.
 async fn await_shortfalls(bench: &Bench, expected: &[u64]) -> Value {
     let is_reached = |tasks: &Value| {
-        let listed = tasks["shortfalls"].as_array().into_iter().flatten();
+        let listed = tasks["stock_shortfalls"].as_array().into_iter().flatten();
         listed.filter_map(|one| one["quantity"].as_u64()).eq(expected.iter().copied())
     };
     bench.until("/api/v2/reports/tasks", is_reached).await
@@ -233,8 +233,8 @@ async fn a_cancelled_order_frees_only_the_units_that_exist() {
     let (job, order_no) = oversell(bench, "A").await;
     let tasks = await_shortfalls(bench, &[13]).await;
     assert_eq!(tasks["short_stock"], 1);
-    assert_eq!(tasks["shortfalls"][0]["sku_id"], id(bench, "A"));
-    assert!(job.ends_with(&text(&tasks["shortfalls"][0]["import_id"])));
+    assert_eq!(tasks["stock_shortfalls"][0]["sku_id"], id(bench, "A"));
+    assert!(job.ends_with(&text(&tasks["stock_shortfalls"][0]["import_id"])));
 
     // Neither a second round nor a new safety stock changes what is missing.
     assert_eq!(bench.undo(&job).await, json!({"A": "SOLD"}));

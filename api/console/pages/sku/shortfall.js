@@ -8,8 +8,8 @@ import { Banner } from '../../components/state.js';
 
 /** @param {{ sku: string }} props */
 export function Shortfall({ sku }) {
-  /** @type {import('../../../browser/types').Shortfall[]} */
-  const all = useResource(may('settings:read') && '/reports/tasks').data?.shortfalls ?? [];
+  /** @type {import('../../../browser/types').MissingStock[]} */
+  const all = useResource(may('settings:read') && '/reports/tasks').data?.stock_shortfalls ?? [];
   const n = all.filter(one => one.sku_id === sku).reduce((sum, one) => sum + one.quantity, 0);
   if (!n) return null;
 

@@ -449,7 +449,7 @@ export function Tasks({ of }) {
     {
       count: of.short_stock,
       label: t('oversold variant|oversold variants', { n: of.short_stock }),
-      to: href(`/stock/${of.shortfalls?.[0].sku_id}`),
+      to: href(`/stock/${of.stock_shortfalls?.[0].sku_id}`),
       icon: 'boxes',
     },
     useRefusedCarts(),

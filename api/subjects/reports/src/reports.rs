@@ -215,7 +215,7 @@ struct TasksView {
     short_stock: Option<u64>,
     /// Those of the first 50 SKUs.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    shortfalls: Vec<ShortfallView>,
+    stock_shortfalls: Vec<ShortfallView>,
     /// The optional parts of the shop that are on, or have data.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     modules: Vec<ShopModule>,
@@ -383,7 +383,7 @@ async fn tasks(call: Call) -> ApiResult<Json<TasksView>> {
         webhooks_failing: waiting::<Webhook>(&rows, Webhook::IN_TROUBLE, call.may(Permission::WebhooksRead))?,
         low_stock,
         short_stock: waiting::<StockShortfall>(&rows, StockShortfall::OPEN, has_stock)?,
-        shortfalls: if has_stock { listed_shortfalls(&rows)? } else { Vec::new() },
+        stock_shortfalls: if has_stock { listed_shortfalls(&rows)? } else { Vec::new() },
         modules: modules_in_use(&rows, call.api.shop.rules()?.as_ref())?,
         as_of_index,
     };

@@ -11,7 +11,7 @@ const LISTED_MAX: usize = 50;
 
 /// Units that are withheld from sale until they are free to be taken back, or the stock is counted.
 #[derive(Serialize, JsonSchema)]
-#[schemars(rename = "Shortfall")]
+#[schemars(rename = "MissingStock")]
 pub struct ShortfallView {
     sku_id: Text<SkuId>,
     location_id: LocationId,
