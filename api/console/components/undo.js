@@ -40,7 +40,9 @@ const kinds = () => ({
 /** @param {Conflict} conflict */
 const reasonOf = conflict =>
   conflict.kind === 'gift_card' && conflict.reason !== 'REFUSED'
-    ? t('Used or edited since. These cards are disabled, unless you have corrected their balance. Check them, and enable them again.')
+    ? t(
+        'Used or edited since. These cards are disabled, unless you have corrected their balance. Check them, and enable them again.',
+      )
     : commonReasonOf(conflict);
 
 /** @param {Conflict} conflict */
@@ -123,7 +125,9 @@ function Effects({ of: { effects, conflicts } }) {
         ${effects.map(({ kind, removed, restored }) => html`
           <tr key=${kind}>
             <td>${kinds()[kind]?.[0] ?? kind}</td>
-            ${[removed, restored].map(n => html`<td class="end">${n ? number(n) : '–'}</td>`)}
+            ${[removed, restored].map(n => html`
+              <td class="end">${n ? number(n) : '–'}</td>
+            `)}
           </tr>
         `)}
       </tbody>
@@ -138,13 +142,17 @@ export function UndoProgress({ path, undo: { status, done, total, round, conflic
   if (status === 'FAILED') return html`<${Banner} tone="bad" text=${t('Undo failed')} detail=${error} />`;
   if (status === 'RUNNING') {
     return html`
-      <p class="small dim">${t('Being undone')} · ${t('You can close this page')}</p>
+      <p class="small dim">
+        ${t('Being undone')} · ${t('You can close this page')}
+      </p>
       <${Meter} part=${total ? done / total : 0} label=${t('Progress')} />
     `;
   }
-  return conflicts
-    ? html`<${StoredConflicts} key=${round} path=${`${path}/undo/conflicts`} count=${conflicts} />`
-    : html`<p class="small dim">${t('Everything was undone.')}</p>`;
+  return conflicts ? html`
+    <${StoredConflicts} key=${round} path=${`${path}/undo/conflicts`} count=${conflicts} />
+  ` : html`
+    <p class="small dim">${t('Everything was undone.')}</p>
+  `;
 }
 
 /** @param {{ path: string, count: number }} props */
@@ -172,10 +180,18 @@ function StoredConflicts({ path, count }) {
 /** @param {{ of: Conflict[], count: number }} props */
 function Conflicts({ of, count }) {
   const paths = kinds();
-  const hasStayingGoods = of.some(one => ['product', 'sku'].includes(one.kind) && ['CHANGED', 'IN_USE'].includes(one.reason) && !one.fields.length);
+  const hasStayingGoods = of.some(
+    one => ['product', 'sku'].includes(one.kind) && ['CHANGED', 'IN_USE'].includes(one.reason) && !one.fields.length,
+  );
   const link = (/** @type {Conflict} */ { kind, id, name }) => {
     const path = paths[kind]?.[1];
-    return path ? html`<a href=${href(`${path}/${id.replace(/^ord_/, '')}`)} target="_blank">${name || id}</a>` : name || id;
+    return path ? html`
+      <a href=${href(`${path}/${id.replace(/^ord_/, '')}`)} target="_blank">
+        ${name || id}
+      </a>
+    ` : (
+      name || id
+    );
   };
   return (
     count > 0 && html`
@@ -183,7 +199,13 @@ function Conflicts({ of, count }) {
         <${Icon} name="circle-alert" />
         <div class="stack bulk-failures" data-gap="s">
           <b class="strong">${t('{n} item can’t be undone completely|{n} items can’t be undone completely', { n: count })}</b>
-          ${hasStayingGoods && html`<p class="strong">${t('New products that stay go off sale, unless you have changed their prices. Correct them, and publish them again.')}</p>`}
+          ${hasStayingGoods && html`
+            <p class="strong">
+              ${t(
+                'New products that stay go off sale, unless you have changed their prices. Correct them, and publish them again.',
+              )}
+            </p>
+          `}
           ${[...new Set(of.map(reasonOf))].map(reason => html`
             <p key=${reason}>
               ${reason}

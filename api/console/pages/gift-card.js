@@ -75,7 +75,9 @@ const actionsOf = ({ amount, disabled, expires_at, note, version, email, order_i
     icon: 'mail',
     label: t('Send again'),
     note: order_id
-      ? t('The code goes to the buyer’s present address. If staff have changed it, check it first: an owner confirms it by sending.')
+      ? t(
+          'The code goes to the buyer’s present address. If staff have changed it, check it first: an owner confirms it by sending.',
+        )
       : t('The code goes to the same address as before, if the shop has an e-mail channel.'),
   },
 ];

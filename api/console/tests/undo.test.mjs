@@ -11,7 +11,10 @@ async function undo() {
 }
 
 test('an import names what a bulk change keeps, and is undone after it', async () => {
-  const rows = ['Slug,Title,SKU,Price,Currency', ...['bell', 'gong'].map(name => `${name}-${run},${name} ${run},${name}-${run},1.29,CNY`)];
+  const rows = [
+    'Slug,Title,SKU,Price,Currency',
+    ...['bell', 'gong'].map(name => `${name}-${run},${name} ${run},${name}-${run},1.29,CNY`),
+  ];
   await signInApi();
   await visit({ bypassCSP: true });
   await signIn();
@@ -58,7 +61,11 @@ test('units that were ordered but never existed are a task until the stock is se
   await visit({ bypassCSP: true });
   await signIn();
   await open('/import');
-  await page.setInputFiles('input[type=file]', { name: 'stock.csv', mimeType: 'text/csv', buffer: Buffer.from(`SKU,Stock\n${code},100\n`) });
+  await page.setInputFiles('input[type=file]', {
+    name: 'stock.csv',
+    mimeType: 'text/csv',
+    buffer: Buffer.from(`SKU,Stock\n${code},100\n`),
+  });
   await page.getByRole('button', { name: /^(Import|Apply|Change) 1 / }).click();
   const status = page.locator('h1 + .badge');
   await status.getByText('Completed', { exact: true }).waitFor();

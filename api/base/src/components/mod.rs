@@ -12,8 +12,8 @@ use std::{borrow::Cow, collections::BTreeSet};
 use schemars::{JsonSchema, Schema, SchemaGenerator, generate::SchemaSettings};
 use serde_json::{Map, Value};
 
-pub use self::shapes::{alias, require};
 use self::shapes::{ShapeRules, add_fields};
+pub use self::shapes::{alias, require};
 
 /// The beginning of a reference to a named schema.
 pub const SCHEMAS_PATH: &str = "#/components/schemas/";

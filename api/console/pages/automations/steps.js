@@ -115,7 +115,11 @@ function StepFields({ action, field }) {
     case 'MESSAGE_BUYER':
       return html`
         <${Text} ...${field('title', t('Subject'))} />
-        <${Text} lines=${3} ...${field('text', t('Text'))} help=${t('A link to the order is added. You can write {variables}.', { variables: VARIABLES.join(comma()) })} />
+        <${Text}
+          lines=${3}
+          ...${field('text', t('Text'))}
+          help=${t('A link to the order is added. You can write {variables}.', { variables: VARIABLES.join(comma()) })}
+        />
         ${action === 'MESSAGE_BUYER' && html`<${Translations} field=${field} />`}
       `;
     case 'GIVE_COUPON':

@@ -108,10 +108,14 @@ export default function MessagePage({ id }) {
           title=${t('Send again')}
           note=${
             hasCode && customer_id
-              ? t('The code goes to the buyer’s present address. If staff have changed it, check it first: an owner confirms it by sending.')
+              ? t(
+                  'The code goes to the buyer’s present address. If staff have changed it, check it first: an owner confirms it by sending.',
+                )
               : customer_id
-              ? t('A new message goes to the address that the account has now. For a guest, it goes to the address of the order.')
-              : t('A new message goes to the same recipient.')
+                ? t(
+                    'A new message goes to the address that the account has now. For a guest, it goes to the address of the order.',
+                  )
+                : t('A new message goes to the same recipient.')
           }
           verb=${t('Send again')}
           done=${t('Queued again')}

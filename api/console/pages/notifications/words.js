@@ -104,7 +104,10 @@ const REASONS = [
   [/^the order no longer waits|^what it is about/, () => t('It no longer applied when its turn came.')],
   [/^it was created before/, () => t('It was created before the shop was restored from a backup.')],
   [/^it could not be sent within/, () => t('It couldn’t be sent within 24 hours.')],
-  [/^staff have changed the buyer/, () => t('Staff have changed the buyer’s address. An owner must check it, and send the code again.')],
+  [
+    /^staff have changed the buyer/,
+    () => t('Staff have changed the buyer’s address. An owner must check it, and send the code again.'),
+  ],
   [/^no active channel/, () => t('No channel in use sends this message.')],
   [/^the recipient (has|is) no/, () => t('The recipient has no valid address or number.')],
   [

@@ -83,7 +83,9 @@ export default function PaymentSettings() {
                 ${isInUse('GIFT_CARDS') &&
                   input('card_sales_limited', t('Programs can’t confirm unlimited gift cards'), {
                     box: true,
-                    help: t('If a program confirms cash or a transfer, the order’s gift cards count as its wallet credits of the day.'),
+                    help: t(
+                      'If a program confirms cash or a transfer, the order’s gift cards count as its wallet credits of the day.',
+                    ),
                   })}
                 ${input('test_money_blocked', t('Keep test money out of wallets'), {
                   box: true,
