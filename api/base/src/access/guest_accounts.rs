@@ -102,7 +102,7 @@ impl GuestMove {
             }
 
             let mut adopted = guest.adopted(new_email, revoked_index);
-            adopted.staff_email_index = staff_email_index;
+            adopted.staff_email_index = staff_email_index.or(adopted.staff_email_index);
             let moved = if settling == Some(account) { adopted.settled() } else { adopted };
             requests.push(DocumentRequest::put(document.id, &moved).if_version(document.version));
         }

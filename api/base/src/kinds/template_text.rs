@@ -67,8 +67,13 @@ impl<'a> TemplateText<'a> {
         let text = self.filled(&|name| (name != "code").then(|| "x".to_owned()));
 
         let continues_host = |rest: &str| rest.starts_with(|next: char| next.is_alphanumeric() || next == '{');
-        let mut words = text.split(|sign: char| !sign.is_ascii_graphic());
-        words.any(|word| word.contains(CODE) && word.split('.').skip(1).any(continues_host))
+        let has_host = |word: &str| word.split('.').skip(1).any(continues_host);
+        // Chinese has no spaces, so other letters end a host. They do not end its path.
+        let is_in_host =
+            text.split(|sign: char| !sign.is_ascii_graphic()).any(|run| run.contains(CODE) && has_host(run));
+        let before_codes = text.split_whitespace().filter_map(|word| Some(word.rsplit_once(CODE)?.0));
+        let mut before_paths = before_codes.filter_map(|start| Some(start.rsplit_once(['/', '?', '#'])?.0));
+        is_in_host || before_paths.any(has_host)
     }
 
     /// Whether the link is a word of its own wherever it occurs. Otherwise its token could become

@@ -61,6 +61,10 @@ impl Call {
 pub fn unconfirmed_buyer(view: &ReadView, order: Option<OrderId>) -> ApiResult<Option<Stored<Customer>>> {
     let Some(order) = order.map_or(Ok(None), |id| view.order(id))? else { return Ok(None) };
     let Some(buyer) = view.stored::<Customer>(order.account.0)? else { return Ok(None) };
+    // An erasure forgets who has changed the address, and ends no token.
+    if buyer.erased_at.is_some() && buyer.revoked_index.is_some() {
+        return Ok(Some(buyer));
+    }
     let Some(index) = buyer.staff_email_index else { return Ok(None) };
 
     let is_checkout = order.replaces().is_none() && order.adds_to().is_none();

@@ -106,7 +106,7 @@ fn confirm_recipient(call: &Call, view: &ReadView, original: &Notification) -> A
 
     let present = Notification { address: None, ..original.clone() };
     let has_moved = original.customer_id.is_some() && address_of(view, &present)? != address_of(view, original)?;
-    if (call.caller.may_be_staff || has_moved) && !call.may(Permission::WalletsWrite) {
+    if (call.caller.may_be_staff || has_moved) && !call.may(Permission::WalletsWrite) && !call.is_retry(view)? {
         let detail = "this message has the code of a gift card, so it needs the permission wallets:write: ask an owner";
         return Err(Problem::new(Code::Forbidden, detail));
     }

@@ -152,6 +152,28 @@ async fn an_address_that_is_chosen_with_a_reset_password_gets_no_code() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn neither_another_account_nor_an_erasure_confirms_a_redirected_guest() {
+    let shop = CardShop::with_all_mails().await;
+    let order = shop.order_card(&Shopper::guest(&shop.bench).await).await;
+    shop.sell(&order).await;
+    shop.post(&format!("orders/{}/confirm-receipt", text(&order["order_no"])), json!({})).await.expect(200);
+    shop.redirect(&shop.bench.signed_in_as("MANAGER").await, &order).await;
+
+    let (own, _) = Shopper::customer(&shop.bench, REDIRECTED).await;
+    let link = word_after(&shop.mail_of("auth.verify_email").await, "#verify=");
+    shop.post_as(&own.token, "auth/verify-email/confirm", json!({"token": link})).await.expect(200);
+    let request = json!({"email": "other@example.org", "current_password": PASSWORD});
+    assert!(shop.post_as(&own.token, "auth/customer/email", request).await.status < 300);
+    let link = word_after(&shop.mail_of("auth.change_email").await, "#change=");
+    let session = shop.post_as(&own.token, "auth/customer/email/confirm", json!({"token": link})).await.expect(200);
+    assert_eq!(shop.code_seen_by(&text(&session["access_token"]), &order).await, Value::Null);
+
+    let link = shop.read(&format!("orders/{}/link", text(&order["order_no"]))).await;
+    shop.post(&format!("customers/{}/erase", text(&order["user_id"])), json!({})).await.expect(202);
+    assert_eq!(shop.code_seen_by(&token_in(&text(&link["url"])), &order).await, Value::Null);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn an_address_that_an_owner_sets_gets_the_code_and_a_program_repeats_it() {
     let shop = CardShop::with_all_mails().await;
     let order = shop.order_card(&Shopper::guest(&shop.bench).await).await;
@@ -195,6 +217,7 @@ async fn a_manager_can_neither_link_the_code_nor_choose_the_gateway_of_sign_in_c
     let manager = shop.bench.signed_in_as("MANAGER").await;
     for (body, is_accepted) in [
         ("Activate it at cards.example/{{ code }}", false),
+        ("Open cards.example/é{{code}}", false),
         ("Open {{code}}.cards.example", false),
         ("Use {{code}}. Enter it at shop.example.", true),
     ] {
