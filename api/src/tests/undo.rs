@@ -262,6 +262,10 @@ async fn a_receipt_first_replaces_missing_units_and_a_count_or_an_import_settles
     await_shortfalls(bench, &[]).await;
 
     oversell(bench, "B").await;
+    let lowest = json!({"sku_id": id(bench, "B"), "quantity": 23, "expected_quantity": 23, "reason": "count"});
+    bench.write(post("/api/v2/stock/set", lowest)).await.expect(200);
+    bench.receive(&[(&id(bench, "B"), 1)]).await;
+    await_shortfalls(bench, &[12]).await;
     let count = json!({"sku_id": id(bench, "B"), "quantity": 30, "expected_quantity": 23, "reason": "count"});
     bench.write(post("/api/v2/stock/set", count)).await.expect(200);
     await_shortfalls(bench, &[]).await;

@@ -20,7 +20,7 @@ export function Shortfall({ sku }) {
         '{n} unit from an undone import was ordered, but does not exist.|{n} units from an undone import were ordered, but do not exist.',
         { n },
       )}
-      detail=${t('As many units are withheld from sale. Cancel orders, receive goods, or count the stock.')}
+      detail=${t('As many units are withheld from sale. Cancel orders, or receive goods.')}
     />
   `;
 }

@@ -93,7 +93,9 @@ fn missing_after(missing: u64, movement: &StockMovement, has_own_trace: bool) ->
         return if has_own_trace { missing.saturating_add_signed(movement.quantity) } else { missing };
     }
 
-    let is_set = movement.kind == MoveKind::Counted || (is_adjustment && movement.reason == REASON);
+    // No count may be below the reserved units, so one that only confirms them proves nothing.
+    let is_recounted = movement.kind == MoveKind::Counted && movement.quantity != 0;
+    let is_set = is_recounted || (is_adjustment && movement.reason == REASON);
     let is_adjusted_back = is_adjustment && movement.quantity == -missing.cast_signed();
     if is_set || is_adjusted_back { 0 } else { missing }
 }
