@@ -62,7 +62,9 @@ pub fn main_of(words: impl IntoIterator<Item = OsString>) -> ExitCode {
 /// Returns what the user of an unoptimised program must know about a command.
 fn slow_build_note(command: &CliCommand) -> Option<&'static str> {
     match command {
-        CliCommand::Dev(_) => Some("is fine for trying things out; to measure speed, use `cargo run --release -- dev`"),
+        CliCommand::Dev(_) => {
+            Some("is fine for trying things out; to measure speed, use `cargo run --release -p agora-node -- dev`")
+        }
         CliCommand::Bench(_) => Some("gives no usable figures: build it with `cargo build --release -p agora-node`"),
         CliCommand::Run(_) | CliCommand::Service(_) => {
             Some("is several times slower: for a real shop, build it with `cargo build --release -p agora-node`")
