@@ -17,6 +17,7 @@ use serde::Serialize;
 use super::{
     gross_prices::advertised,
     kind::{BRAND_CHARS_MAX, FeedService, ProductFeed},
+    missing::MissingDatum,
     pictures::FeedPicture,
     properties::ItemProperties,
     quotes::FeedQuotes,
@@ -29,27 +30,6 @@ const PART_VARIANTS: usize = 200;
 const TITLE_CHARS_MAX: usize = 150;
 const DESCRIPTION_CHARS_MAX: usize = 5_000;
 const FURTHER_PICTURES_MAX: usize = 10;
-
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
-#[serde(rename_all = "SCREAMING_SNAKE_CASE")]
-#[schemars(inline)]
-pub enum MissingDatum {
-    Picture,
-    Price,
-    Description,
-    Brand,
-    Barcode,
-    ValidBarcode,
-    DeliveryDate,
-    LargePicture,
-    ValidGender,
-    ValidAgeGroup,
-    ValidCondition,
-    Gender,
-    AgeGroup,
-    Color,
-    Size,
-}
 
 #[derive(Serialize, JsonSchema)]
 pub struct IncompleteProduct {

@@ -5,6 +5,7 @@ pub mod file;
 pub mod gross_prices;
 mod items;
 pub mod kind;
+mod missing;
 mod pictures;
 mod properties;
 mod quotes;

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{items::MissingDatum, kind::FeedService};
+use super::{kind::FeedService, missing::MissingDatum};
 
 /// Terms of the feed, each with the words that mean it: in lower case, and separated by commas.
 type Vocabulary = &'static [(&'static str, &'static str)];

@@ -14,7 +14,7 @@ use agora_domain::{
     people::Actor,
 };
 
-use super::occasions::Occasion;
+use super::delivery::Occasion;
 use crate::consumers::confirming_step;
 
 #[derive(Clone, Copy, PartialEq, Eq)]

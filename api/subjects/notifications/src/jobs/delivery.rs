@@ -10,7 +10,6 @@ use agora_domain::{
     Uid, buyers::Customer, calls::CallAttempts, document::DocumentId, messages::Medium, shop::ShopLanguage,
 };
 
-use super::occasions::Occasion;
 use crate::{
     automations::{is_declined_offer, is_unwanted_request},
     recipients::{address_of, is_robot},
@@ -26,6 +25,13 @@ const ONLY_IN_INBOX: [OpsProblem; 6] = [
     OpsProblem::SalesDropped,
     OpsProblem::SinkFailing,
 ];
+
+pub(super) struct Occasion {
+    /// The message as an inbox would have it.
+    pub message: Notification,
+    /// A scene of the same event that says all that this one does.
+    pub yields_to: Option<Scene>,
+}
 
 /// With `holds_mail`, a buyer's e-mail is also created without a channel, and waits for the next one.
 /// The messages of a paused channel are [`Notification::HELD`].

@@ -22,7 +22,7 @@ use agora_domain::{
     time::Timestamp,
 };
 
-use super::buyer_changes;
+use super::{buyer_changes, delivery::Occasion};
 use crate::{
     agents::{self, credits::CreditPeriods},
     automations,
@@ -52,13 +52,6 @@ const MAIL_FAILURES_ALERTED: u32 = 6;
 /// Number of failures after which staff hear of another message. They outlast the limits per minute
 /// of robots and of SMS.
 const FAILURES_ALERTED: u32 = 9;
-
-pub(super) struct Occasion {
-    /// The message as an inbox would have it.
-    pub message: Notification,
-    /// A scene of the same event that says all that this one does.
-    pub yields_to: Option<Scene>,
-}
 
 /// `alerts` has the lists of the alerts that `view` does not contain yet.
 pub(super) fn occasions(
