@@ -270,14 +270,15 @@ async fn a_list_of_stock_with_a_column_that_earlier_releases_ignore_still_sets_s
     let first = "SKU,Name,Regular price,Stock\nT-1,Tea,10.00,5\n";
     assert_eq!(bench.import("", first).await["kind"], "PRODUCTS");
 
-    for (header, units) in [("SKU,Name,Regular price,Stock", 9), ("SKU,Nazwa,Cena,Stock", 8)] {
-        let import = bench.import("", format!("{header}\nT-1,Tea,12.00,{units}\n")).await;
+    for (query, header, units) in [
+        ("", "SKU,Name,Regular price,Stock", 9),
+        ("?update_prices=true", "SKU,Name,Regular price,Stock", 8),
+        ("", "SKU,Nazwa,Cena,Stock", 7),
+    ] {
+        let import = bench.import(query, format!("{header}\nT-1,Tea,12.00,{units}\n")).await;
         assert_eq!(price_and_stock(&bench, "T-1").await, (money(1_000), units));
         assert_eq!(bench.problems(&import).await[0]["code"], "COLUMN_SKIPPED");
     }
-
-    bench.import("?update_prices=true", "SKU,Name,Regular price,Stock\nT-1,Tea,12.00,7\n").await;
-    assert_eq!(price_and_stock(&bench, "T-1").await, (money(1_200), 7));
 
     bench.import("", first).await;
     assert_eq!(price_and_stock(&bench, "T-1").await.1, 7, "a repeated import of products changes nothing");

@@ -7,7 +7,7 @@ use agora_api_base::{
     response::problem::{ApiResult, Problem},
 };
 use agora_domain::catalogue::{PriceList, PriceListStatus};
-use agora_files::{ColumnField, ImportAnswers, PlainTable, ProblemCode, QuestionId, ReadFile, Severity, TableMode};
+use agora_files::{ColumnField, ImportAnswers, ProblemCode, QuestionId, ReadFile, Severity, TableMode};
 
 use super::{levels::ShopLocations, packed::PackedFile, shared_codes};
 
@@ -113,11 +113,8 @@ fn complete_table(
     let hash = packed.hash.to_hex().to_string();
     let is_repeated = earlier.iter().any(|table| table.file == hash && table.mode == TableMode::Products.name());
     if answers.mode.is_none() && !is_repeated && is_former_list_of_changes(&view, &file)? {
-        // With `update_prices`, a program of release 0.9 expects the prices to change.
-        let with_prices = file.table.as_ref().filter(|_| update_prices == Some(true)).map(PlainTable::map);
-        let map = with_prices.or_else(|| answers.map.clone());
         drop(file);
-        file = read_as(TableMode::Changes, packed, ImportAnswers { map, ..answers.clone() })?;
+        file = read_as(TableMode::Changes, packed, answers.clone())?;
     }
 
     let Some(table) = &mut file.table else { return Ok((file, None)) };
