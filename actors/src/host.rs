@@ -159,10 +159,10 @@ impl<E: Hosted> Actor for Host<E> {
             HostMessage::Report { id, reply } => {
                 let _ = reply.send(state.activity(id));
             }
+            // A late command of that reign must not load its entity again: the new grants would have the
+            // numbers of those that requests still hold.
             HostMessage::Forget { reign } => {
-                if state.reign <= reign {
-                    state.forget();
-                }
+                state.enter(reign + 1);
             }
         }
         state.config.residents.store(state.residents.len() as u64, Ordering::Relaxed);

@@ -189,3 +189,16 @@ async fn a_host_with_too_many_parked_commands_reads_the_row_itself() {
     let last = (0..PARKED_MAX).fold(None, |_, _| Some(send(&rows, 1, SKU.0.0, 1))).unwrap();
     assert!(matches!((first.await, last.await), (Ok(HostReply::Granted(_)), Ok(HostReply::NotNow))));
 }
+
+#[tokio::test]
+async fn a_reign_that_is_over_gets_no_further_grant() {
+    let rows = Rows::new().await;
+    let HostReply::Granted(held) = rows.decide(1, reserve(1, 5).0).await else { panic!("a grant") };
+    rows.hosts.host(SKU.0.0).cast(HostMessage::Forget { reign: 1 }).unwrap();
+    assert!(matches!(rows.decide(1, reserve(2, 5).0).await, HostReply::Stale));
+
+    let HostReply::Granted(next) = rows.decide(2, reserve(3, 5).0).await else { panic!("a grant") };
+    next.keep();
+    drop(held);
+    assert!(!matches!(rows.decide(2, reserve(4, 1).0).await, HostReply::Granted(_)));
+}
