@@ -27,7 +27,7 @@ function orderLink(id) {
 }
 
 /** @param {GiftCard} card @param {string} path @returns {import('../components/actions.js').Action[]} */
-const actionsOf = ({ amount, disabled, expires_at, note, version, email, order_id, obstacle }, path) => [
+const actionsOf = ({ amount, disabled, expires_at, note, version, email, order_id, obstacle, withheld }, path) => [
   {
     path: '',
     when: true,
@@ -70,7 +70,7 @@ const actionsOf = ({ amount, disabled, expires_at, note, version, email, order_i
   },
   {
     path: 'resend',
-    when: (email || order_id) && !obstacle,
+    when: (email || order_id) && (!obstacle || (withheld && !disabled)),
     plain: true,
     icon: 'mail',
     label: t('Send again'),
@@ -109,6 +109,12 @@ export default function GiftCardPage({ id }) {
       actions=${html`<${ActionButtons} of=${actionsOf(card, path)} path=${path} needs="wallets:write" />`}>
       ${card.obstacle === 'BLOCKED' && html`
         <${Banner} tone="warn" text=${t('The card pays nothing while its order is on hold or disputed.')} />
+      `}
+      ${card.withheld && html`
+        <${Banner}
+          tone="warn"
+          text=${t('The code was not sent, because staff have changed the buyer’s address. An owner can send it.')}
+        />
       `}
       <div class="beside">
         <${Card} title=${t('Details')}>

@@ -75,6 +75,10 @@ export default function GiftCards() {
         search=${t('Last four characters of the code')}
         searchAs="last_characters"
         searchText=${(/** @type {string} */ typed) => typed.replace(/[\s-]/g, '').slice(-4)}
+        views=${[
+          { label: t('All'), query: {} },
+          { label: t('Code withheld'), query: { withheld: 1 } },
+        ]}
         filters=${[{ id: 'order_no', label: t('Order'), type: 'exact' }]}
         link=${(/** @type {{ id: string }} */ one) => href(`${PATH}/${one.id}`)}
         columns=${columns()}

@@ -6,7 +6,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::{
-    document::{CodedRefusal, DocumentBody, DocumentKind, ListKey, PersonalData, RefusalCode, TERMS_LEVEL},
+    document::{
+        CodedRefusal, DocumentBody, DocumentKind, GUARDS_LEVEL, ListKey, PersonalData, RefusalCode, TERMS_LEVEL,
+    },
     id::{OrderId, Uid},
     json_text::{money_object, optional_id},
     money::Money,
@@ -66,6 +68,9 @@ pub struct GiftCard {
     pub note: String,
     /// The number of times that staff have sent the code again.
     pub resends: u32,
+    /// Whether its code has not been sent, because staff have changed the buyer's address. Absent if false.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub withheld: bool,
     /// The sum of the corrections by staff, in minor units.
     pub adjusted_minor: i64,
 }
@@ -89,6 +94,7 @@ pub enum GiftCardAction {
         reason: String,
     },
     Resend,
+    SetWithheld(bool),
     Extend(Timestamp),
     /// Adds to the fields of these names. A won dispute adds negative amounts.
     Revoke {
@@ -103,6 +109,8 @@ impl GiftCard {
     pub const CODE_CHARS_MAX: usize = 100;
     pub const NOTE_CHARS_MAX: usize = 500;
     pub const WITHOUT_CODE: ListKey = ListKey { list: 1, value: 0 };
+    /// The cards whose buyer waits for a withheld code.
+    pub const WITHHELD: ListKey = ListKey { list: 5, value: 0 };
 
     /// Returns a code as it is compared: its letters and digits, in upper case.
     pub fn normal_code(typed: &str) -> String {
@@ -134,6 +142,7 @@ impl GiftCard {
             email: None,
             note: String::new(),
             resends: 0,
+            withheld: false,
             adjusted_minor: 0,
         }
     }
@@ -178,7 +187,7 @@ impl DocumentBody for GiftCard {
         read_permission: Permission::CustomersRead,
         audit_topic: AuditTopic::Money,
         level: TERMS_LEVEL,
-        additions: &[],
+        additions: &[("withheld", GUARDS_LEVEL), ("set_withheld", GUARDS_LEVEL)],
         personal_data: Some(&PersonalData {
             owners: "order_id",
             email: Some("email"),
@@ -199,12 +208,13 @@ impl DocumentBody for GiftCard {
                 (Self { adjusted_minor: self.adjusted_minor.saturating_add(amount_minor), ..self }, "adjusted")
             }
             GiftCardAction::Resend if self.can_be_sent() => {
-                (Self { resends: self.resends.saturating_add(1), ..self }, "resent")
+                (Self { resends: self.resends.saturating_add(1), withheld: false, ..self }, "resent")
             }
             GiftCardAction::Resend => {
                 let detail = "the gift card is disabled or has no recipient: issue another one instead";
                 return Err(CodedRefusal::new(RefusalCode::InvalidTransition, detail, &json!({})));
             }
+            GiftCardAction::SetWithheld(withheld) => (Self { withheld, ..self }, "changed"),
             GiftCardAction::Extend(until) => (Self { expires_at: Some(until), ..self }, "changed"),
             GiftCardAction::Revoke { revoked_minor, lost_minor } => {
                 self.revoked_minor += revoked_minor;
@@ -219,7 +229,9 @@ impl DocumentBody for GiftCard {
             if self.code_hash.is_some() { Self::ending_in(&self.last_characters) } else { Self::WITHOUT_CODE };
         let by_import = self.import_hash.as_deref().map(Self::imported_as);
         let by_former_code = self.former_characters.as_deref().map(Self::ending_in).filter(|key| *key != by_code);
-        let optional = [self.order_id.map(Self::of_order), by_import, by_former_code];
+        let is_awaited = self.withheld && !self.disabled && self.paid_minor() > 0;
+        let optional =
+            [self.order_id.map(Self::of_order), by_import, by_former_code, is_awaited.then_some(Self::WITHHELD)];
         [ListKey::ALL, by_code].into_iter().chain(optional.into_iter().flatten()).collect()
     }
 

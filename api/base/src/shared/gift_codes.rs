@@ -2,7 +2,7 @@
 
 use agora_actors::{Consistency, ReadView, read::StoredGiftCard};
 use agora_domain::{
-    OrderId, Uid,
+    Command, OrderId, Uid,
     buyers::{Customer, CustomerAction},
     document::{DocumentRequest, Stored},
     order::GiftCardObstacle,
@@ -41,16 +41,16 @@ impl Call {
         self.may(Permission::WalletsWrite) && !self.is_staff_below_owner()
     }
 
-    /// Returns the request that confirms the address of an order's buyer, if its codes wait for that.
+    /// Returns the command that sends a code again, and confirms the address of the order's buyer if it must.
     ///
     /// # Errors
     /// 409 if the client cannot confirm it.
-    pub fn confirm_address(&self, view: &ReadView, order: Option<OrderId>) -> ApiResult<Option<DocumentRequest>> {
-        let Some(buyer) = unconfirmed_buyer(view, order)? else { return Ok(None) };
+    pub fn resend_code(&self, view: &ReadView, order: Option<OrderId>, resend: DocumentRequest) -> ApiResult<Command> {
+        let Some(buyer) = unconfirmed_buyer(view, order)? else { return Ok(resend.into()) };
         if !self.may_pass_gift_codes() && !self.is_retry(view)? {
             return Err(Problem::new(Code::InvalidTransition, UNCONFIRMED_ADDRESS));
         }
-        Ok(Some(buyer.request(&CustomerAction::ConfirmEmail)))
+        Ok(Command::Documents(vec![resend, buyer.request(&CustomerAction::ConfirmEmail)]))
     }
 }
 
@@ -61,10 +61,6 @@ impl Call {
 pub fn unconfirmed_buyer(view: &ReadView, order: Option<OrderId>) -> ApiResult<Option<Stored<Customer>>> {
     let Some(order) = order.map_or(Ok(None), |id| view.order(id))? else { return Ok(None) };
     let Some(buyer) = view.stored::<Customer>(order.account.0)? else { return Ok(None) };
-    // An erasure forgets who has changed the address, and ends no token.
-    if buyer.erased_at.is_some() && buyer.revoked_index.is_some() {
-        return Ok(Some(buyer));
-    }
     let Some(index) = buyer.staff_email_index else { return Ok(None) };
 
     let is_checkout = order.replaces().is_none() && order.adds_to().is_none();
@@ -91,8 +87,8 @@ pub fn hide_card_codes(call: &Call, codes: &mut [String]) -> ApiResult<()> {
 
         // A mistyped code gives nearly as much away.
         let has_form = code.split(['-', ' ']).map(str::len).eq([4; 4]) && view.has_gift_cards();
-        let hash = code_hash(&call.api, code);
-        if has_form || (call.caller.is_buyer() && view.document_by_code::<GiftCard>(&hash)?.is_some()) {
+        let card = || view.document_by_code::<GiftCard>(&code_hash(&call.api, code));
+        if has_form || (call.caller.is_buyer() && card()?.is_some()) {
             *code = format!("****{}", GiftCard::ending_of(code));
         }
     }

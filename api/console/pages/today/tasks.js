@@ -335,9 +335,12 @@ function MessageTasks() {
   const active = channels.filter(one => one.status === 'ACTIVE');
   const scenes = active.flatMap(one => one.scenes);
   const omitsCases = scenes.includes('order.new') && !scenes.includes('aftersale.requested');
+  const withheld = useResource(may('wallets:write') && '/gift-cards', { withheld: 1 }).data?.data.length ?? 0;
+  const unsent = t('{n} gift code waits for an owner|{n} gift codes wait for an owner', { n: withheld });
   const count = t('{n} message didn’t arrive|{n} messages didn’t arrive', { n: missed.length });
   return html`
     ${missed.length > 0 && urgent('/notifications', 'warn', count, { status: missed[0].status })}
+    ${withheld > 0 && urgent('/gift-cards', 'warn', unsent, { withheld: 1 })}
     ${lacksReader(active) && urgent('/notifications/channels', 'warn', t('Nobody gets the e-mails for staff'))}
     ${omitsCases && urgent('/notifications/channels', 'warn', t('Announce returns'))}
   `;

@@ -8,9 +8,10 @@ use agora_api_base::{
     state::ApiState,
 };
 use agora_domain::{
-    document::DocumentId,
+    Uid,
+    document::{DocumentId, DocumentRequest},
     id::PrefixedId,
-    payments::{GiftCard, GiftCardSource},
+    payments::{GiftCard, GiftCardAction, GiftCardSource},
     time::Timestamp,
 };
 use agora_language::Language;
@@ -31,14 +32,25 @@ pub fn is_withheld(view: &ReadView, message: &Notification) -> ApiResult<bool> {
     Ok(message.scene == Scene::GiftCardIssued && unconfirmed_buyer(view, message.order_id)?.is_some())
 }
 
+fn card_id(message: &Notification) -> Option<Uid> {
+    Some(DocumentId::<GiftCard>::parse_prefixed(message.about_id.as_deref()?).ok()?.uid())
+}
+
+/// Returns the request that sets [`GiftCard::withheld`] of a message's card, if that changes it. Unlike
+/// the message, the card does not expire.
+pub fn mark(view: &ReadView, message: &Notification, withheld: bool) -> ApiResult<Option<DocumentRequest>> {
+    let Some(id) = card_id(message) else { return Ok(None) };
+    let differs = view.content::<GiftCard>(id)?.is_some_and(|card| card.withheld != withheld);
+    Ok(differs.then(|| DocumentRequest::perform::<GiftCard>(id, &GiftCardAction::SetWithheld(withheld))))
+}
+
 pub fn variables(
     api: &ApiState,
     view: &ReadView,
     message: &Notification,
     language: &Language,
 ) -> ApiResult<Option<Variables>> {
-    let id = message.about_id.as_deref().and_then(|id| DocumentId::<GiftCard>::parse_prefixed(id).ok());
-    let Some(stored) = id.map_or(Ok(None), |id| view.gift_card(id.uid()))? else { return Ok(None) };
+    let Some(stored) = card_id(message).map_or(Ok(None), |id| view.gift_card(id))? else { return Ok(None) };
     let is_imported = stored.card.source == GiftCardSource::Imported;
     let remark = is_imported.then(|| default_text(language, "words", "card_replaces").to_owned());
 

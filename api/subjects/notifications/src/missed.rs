@@ -70,9 +70,9 @@ pub fn is_outdated(view: &ReadView, id: Uid, message: &Notification) -> ApiResul
         let Some(later) = view.content::<Notification>(later?.uid())? else { continue };
         // The copies of release 0.8 have no code.
         let is_copy = later.resend_of.is_some_and(|original| original.uid() == id);
-        let is_newer_status = message.scene == Scene::AftersaleUpdated
+        let is_newer = matches!(message.scene, Scene::AftersaleUpdated | Scene::GiftCardIssued)
             && (later.scene, later.medium, &later.about_id) == (message.scene, message.medium, &message.about_id);
-        if is_copy || is_newer_status {
+        if is_copy || is_newer {
             return Ok(true);
         }
     }

@@ -92,16 +92,18 @@ fn copy(api: &ApiState, view: &ReadView, id: Uid, original: &Notification) -> Ap
         send_at: Timestamp::clamped(now_ms),
         calls: CallAttempts::at(now_ms),
         result: None,
+        fault: None,
         code: is_missed(api, view, id, original)?.then(|| code_of_copy(id)),
         ..original.clone()
     };
     Ok(Some(copy.create()))
 }
 
-/// Checks that the client may send the code of a gift card again. Programs may repeat it to the same address.
-fn confirm_recipient(call: &Call, view: &ReadView, original: &Notification) -> ApiResult<Option<DocumentRequest>> {
+/// Returns the command that stores a copy. Not every client may send the code of a gift card again, but
+/// programs may repeat it to the same address.
+fn command_of(call: &Call, view: &ReadView, original: &Notification, copy: DocumentRequest) -> ApiResult<Command> {
     if original.scene != Scene::GiftCardIssued {
-        return Ok(None);
+        return Ok(copy.into());
     }
 
     let present = Notification { address: None, ..original.clone() };
@@ -110,7 +112,7 @@ fn confirm_recipient(call: &Call, view: &ReadView, original: &Notification) -> A
         let detail = "this message has the code of a gift card, so it needs the permission wallets:write: ask an owner";
         return Err(Problem::new(Code::Forbidden, detail));
     }
-    call.confirm_address(view, original.order_id)
+    call.resend_code(view, original.order_id, copy)
 }
 
 async fn resend(call: Call, id: DocumentId<Notification>, _: NoBody) -> ApiResult<Created<NotificationView>> {
@@ -129,14 +131,10 @@ async fn resend(call: Call, id: DocumentId<Notification>, _: NoBody) -> ApiResul
         return Err(refused("no active channel carries this message"));
     };
     if is_needless(&view, &original, call.api.shop.wall_ms())? && !call.is_retry(&view)? {
-        return Err(refused(NOT_DUE));
+        return Err(refused(NOT_DUE).because("PAYMENT_NOT_DUE"));
     }
 
-    let command = match confirm_recipient(&call, &view, &original)? {
-        Some(confirmation) => Command::Documents(vec![request, confirmation]),
-        None => request.into(),
-    };
-
+    let command = command_of(&call, &view, &original, request)?;
     let written = call.write_under(key, command).await?;
     let document = written_document(&written)?;
     let body = shown(&call, &view, document, &document.read()?)?;

@@ -155,7 +155,7 @@ async fn an_address_that_is_chosen_with_a_reset_password_gets_no_code() {
 async fn neither_another_account_nor_an_erasure_confirms_a_redirected_guest() {
     let shop = CardShop::with_all_mails().await;
     let order = shop.order_card(&Shopper::guest(&shop.bench).await).await;
-    shop.sell(&order).await;
+    let code = shop.sell(&order).await;
     shop.post(&format!("orders/{}/confirm-receipt", text(&order["order_no"])), json!({})).await.expect(200);
     shop.redirect(&shop.bench.signed_in_as("MANAGER").await, &order).await;
 
@@ -170,7 +170,56 @@ async fn neither_another_account_nor_an_erasure_confirms_a_redirected_guest() {
 
     let link = shop.read(&format!("orders/{}/link", text(&order["order_no"]))).await;
     shop.post(&format!("customers/{}/erase", text(&order["user_id"])), json!({})).await.expect(202);
-    assert_eq!(shop.code_seen_by(&token_in(&text(&link["url"])), &order).await, Value::Null);
+    let token = token_in(&text(&link["url"]));
+    assert_eq!(shop.code_seen_by(&token, &order).await, Value::Null);
+
+    let card = shop.read("gift-cards").await["data"][0].take();
+    let owner = shop.bench.signed_in_as("OWNER").await;
+    shop.post_as(&owner, &format!("gift-cards/{}/resend", text(&card["id"])), json!({})).await.expect(200);
+    assert_eq!(shop.code_seen_by(&token, &order).await, code);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_erased_buyer_who_has_changed_her_own_address_still_sees_her_code() {
+    let shop = CardShop::with_all_mails().await;
+    let (ada, account) = Shopper::customer(&shop.bench, "ada@example.com").await;
+    let order = shop.order_card(&ada).await;
+    let code = shop.sell(&order).await;
+    shop.post(&format!("orders/{}/confirm-receipt", text(&order["order_no"])), json!({})).await.expect(200);
+
+    let request = json!({"email": "ada@example.org", "current_password": PASSWORD});
+    assert!(shop.post_as(&ada.token, "auth/customer/email", request).await.status < 300);
+    let link = word_after(&shop.mail_of("auth.change_email").await, "#change=");
+    shop.post_as(&ada.token, "auth/customer/email/confirm", json!({"token": link})).await.expect(200);
+
+    let link = shop.read(&format!("orders/{}/link", text(&order["order_no"]))).await;
+    shop.post(&format!("customers/{account}/erase"), json!({})).await.expect(202);
+    assert_eq!(shop.code_seen_by(&token_in(&text(&link["url"])), &order).await, code);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn each_withheld_card_is_listed_until_its_code_is_sent() {
+    let shop = CardShop::with_all_mails().await;
+    let guest = Shopper::guest(&shop.bench).await;
+    guest.put(&shop.card, 2).await;
+    let order = guest.check_out(as_guest()).await.expect(201);
+    shop.redirect(&shop.bench.signed_in_as("MANAGER").await, &order).await;
+    shop.post(&format!("orders/{}/pay", text(&order["order_no"])), json!({"provider": "mock"})).await.expect(200);
+    let withheld = async |count: usize| {
+        let has_count = |page: &Value| page["data"].as_array().unwrap().len() == count;
+        shop.bench.until("/api/v2/gift-cards?withheld=1", has_count).await["data"][0].clone()
+    };
+    withheld(2).await;
+
+    let owner = shop.bench.signed_in_as("OWNER").await;
+    shop.resent_text(&owner, &shop.message("status=DROPPED&scene=gift_card.issued").await).await;
+    let card = withheld(1).await;
+
+    shop.post_as(&owner, &format!("gift-cards/{}/resend", text(&card["id"])), json!({})).await.expect(200);
+    shop.mail(2).await;
+    withheld(0).await;
+    let dropped = shop.read("notifications?status=DROPPED&scene=gift_card.issued").await;
+    assert_eq!([&dropped["data"][0]["is_missed"], &dropped["data"][1]["is_missed"]], [false, false]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -230,8 +279,24 @@ async fn a_manager_can_neither_link_the_code_nor_choose_the_gateway_of_sign_in_c
     let sms = json!({"service": "PREVIEW", "medium": "SMS", "name": "SMS", "scenes": ["order.paid"]});
     let channel = shop.post_as(&manager, "notification-channels", sms).await.expect(201);
     shop.set(Method::PATCH, "config/sign-in", json!({"sms_countries": ["CN"]})).await;
-    let rename = change(&format!("/api/v2/notification-channels/{}", text(&channel["id"])), json!({"name": "Mine"}));
-    shop.bench.write(with(rename.header("if-match", "*"), &manager)).await.problem(403, "FORBIDDEN");
+    let request_code =
+        || shop.bench.send(post("/api/v2/auth/sms-code", json!({"phone": "13800138000"})).without("authorization"));
+    assert_eq!(request_code().await.json()["code"], "SIGN_IN_UNAVAILABLE");
+
+    let path = format!("/api/v2/notification-channels/{}", text(&channel["id"]));
+    let patch_as = async |token: &str, body: Value| {
+        shop.bench.write(with(change(&path, body).header("if-match", "*"), token)).await
+    };
+    let allow = json!({"sign_in_blocked": false});
+    patch_as(&manager, allow.clone()).await.problem(403, "FORBIDDEN");
+    let owner = shop.bench.signed_in_as("OWNER").await;
+    assert_eq!(patch_as(&owner, json!({"name": "Ours"})).await.expect(200)["sign_in_blocked"], true);
+    patch_as(&owner, allow.clone()).await.expect(200);
+    assert!(request_code().await.status < 300);
+    patch_as(&manager, json!({"name": "Mine"})).await.problem(403, "FORBIDDEN");
+
+    shop.set(Method::PATCH, "config/sign-in", json!({"sms_countries": []})).await;
+    assert_eq!(patch_as(&manager, allow).await.expect(200)["sign_in_blocked"], true);
 }
 
 #[tokio::test(flavor = "multi_thread")]

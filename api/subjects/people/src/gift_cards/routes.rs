@@ -11,6 +11,7 @@ use agora_api_base::{
         checked_body::{Checked, CheckedRule, Patch, ValidFields, apply},
         headers::Reading,
         inputs::{FreeText, GivenEmail, GivenTime, Omittable, Ranged},
+        parameters,
     },
     response::{
         money::{GivenMoney, MoneyView},
@@ -22,7 +23,7 @@ use agora_api_base::{
     shared::gift_codes::{GiftCardBalance, GiftCardCode, card_of_code, new_code, revealed_code},
 };
 use agora_domain::{
-    Command, Document,
+    Document,
     document::{DocumentId, DocumentRequest, ListKey},
     id::PrefixedId,
     money::AMOUNT_MINOR_MAX,
@@ -49,7 +50,7 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get(ALL, Access::Shop, "listGiftCards", list)
             .needs(CustomersRead)
             .about("Lists gift cards with their balances, newest first.")
-            .reads(&["last_characters", "order_no", "limit", "cursor"])
+            .reads(&["last_characters", "order_no", "withheld", "limit", "cursor"])
             .describes(parameter),
         Endpoint::write(Method::POST, ALL, "issueGiftCard", issue)
             .needs(WalletsWrite)
@@ -76,6 +77,7 @@ fn parameter(name: &str) -> Option<Value> {
     let text = match name {
         "last_characters" => "Selects by the last four characters of the code, or of one that an import has replaced.",
         "order_no" => "Selects the cards that this order has sold, or was refunded to.",
+        "withheld" => return Some(parameters::switch("1 selects the cards whose buyer waits for a withheld code.")),
         _ => return None,
     };
     Some(about(json!({"type": "string"}), text))
@@ -110,9 +112,11 @@ fn details(call: &Call, view: &ReadView, document: &Document) -> ApiResult<GiftC
 
 async fn list(call: Call) -> ApiResult<Json<PageView<GiftCardDetails>>> {
     let ending = call.query()?.given("last_characters").map(|typed| GiftCard::ending_in(&GiftCard::ending_of(typed)));
-    let key = call.order_in_query()?.map(GiftCard::of_order).or(ending).unwrap_or(ListKey::ALL);
+    let withheld = call.query()?.read_switch("withheld", "cards whose code is withheld")?.then_some(GiftCard::WITHHELD);
+    let key = call.order_in_query()?.map(GiftCard::of_order).or(ending).or(withheld).unwrap_or(ListKey::ALL);
     documents::sorted_page_of::<GiftCard, _>(&call, key, true, |view, document| {
-        ending.is_none_or(|key| document.keys.contains(&key)).then(|| details(&call, view, document)).transpose()
+        let is_wanted = [ending, withheld].iter().flatten().all(|key| document.keys.contains(key));
+        is_wanted.then(|| details(&call, view, document)).transpose()
     })
     .await
 }
@@ -208,10 +212,7 @@ async fn resend(call: Call, id: DocumentId<GiftCard>, _: JsonBody<Nothing>) -> A
 
     let view = call.view(Reading::One).await?;
     let order = view.content::<GiftCard>(id.uid())?.and_then(|card| card.order_id);
-    let command = match call.confirm_address(&view, order)? {
-        Some(confirmation) => Command::Documents(vec![request, confirmation]),
-        None => request.into(),
-    };
+    let command = call.resend_code(&view, order, request)?;
     drop(view);
 
     documents::shown(&call.write_under(key, command).await?)
