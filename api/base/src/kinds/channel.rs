@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use agora_domain::{
-    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, ListLimit, TERMS_LEVEL},
+    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, GUARDS_LEVEL, ListLimit, TERMS_LEVEL},
     messages::{ChannelService, Medium},
     people::{AuditTopic, Permission},
 };
@@ -36,6 +36,10 @@ pub struct NotificationChannel {
     /// For `EMAIL` and `SMS`, the addresses or phone numbers that get the scenes for staff. A new `SMTP`
     /// channel has the first owner by default.
     pub staff_recipients: Vec<String>,
+    /// Whether an `SMS` channel sends no codes for signing in, because staff other than an owner have
+    /// set it up or changed it. An owner sets it to false. Absent if false.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub sign_in_blocked: bool,
     /// The fields of the service that are not secret, such as `host`.
     pub settings: BTreeMap<String, String>,
     /// The secret fields, encrypted with a key that only the nodes' configuration has.
@@ -84,7 +88,8 @@ impl NotificationChannel {
         let scene = if scene == Scene::OrderChanged { Scene::OrderNew } else { scene };
         let audience = scene.audience();
         let is_required = audience.is_about_access() || (scene == Scene::VatKept && self.medium == Medium::Email);
-        Self::reaches(self.medium, audience) && (is_required || self.scenes.contains(&scene))
+        let is_blocked = scene == Scene::SignInCode && self.sign_in_blocked;
+        Self::reaches(self.medium, audience) && !is_blocked && (is_required || self.scenes.contains(&scene))
     }
 
     /// Whether it is active in this history. A restored copy of a shop has another one.
@@ -113,6 +118,7 @@ impl DocumentBody for NotificationChannel {
             ("scenes=review.request", TERMS_LEVEL),
             ("scenes=automation.buyer", TERMS_LEVEL),
             ("scenes=automation.staff", TERMS_LEVEL),
+            ("sign_in_blocked", GUARDS_LEVEL),
         ],
         personal_data: None,
     };

@@ -66,13 +66,14 @@ function Sms({ values, field, input, saved, working }) {
   const channel = channels?.find(one => one.medium === 'SMS' && one.status === 'ACTIVE' && !one.paused);
   const isOn = saved.sms_countries.length > 0;
   const isIncomplete = isOn && !working.sms_countries.length;
+  const absence = channels ? t('No active channel sends SMS.') : t('Codes by SMS need an active channel and its template.');
   const help = values.sms_countries.length
     ? t('A number without + belongs to the first.')
     : t('Add a country to let customers sign in with a code by SMS.');
   return html`
     <${FieldCard} title=${t('Code by SMS')} end=${standing(isOn, isIncomplete)}>
       ${isIncomplete &&
-        (channel ? html`
+        (channel && !channel.sign_in_blocked ? html`
           <${Missing}
             text=${t('Aliyun needs the code of an approved template for the sign-in code.')}
             path="/notifications/templates"
@@ -80,7 +81,7 @@ function Sms({ values, field, input, saved, working }) {
           />
         ` : html`
           <${Missing}
-            text=${channels ? t('No active channel sends SMS.') : t('Codes by SMS need an active channel and its template.')}
+            text=${channel ? t('The SMS channel sends no sign-in codes until an owner allows it.') : absence}
             path="/notifications/channels"
             page=${t('Sending channels')}
           />

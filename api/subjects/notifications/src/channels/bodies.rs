@@ -56,6 +56,8 @@ pub struct NotificationChannelPatch {
     scenes: Omittable<Vec<Scene>>,
     #[schemars(length(max = NotificationChannel::STAFF_RECIPIENTS_MAX))]
     staff_recipients: Omittable<Vec<String>>,
+    /// False lets an `SMS` channel send the codes for signing in. Among staff, only an owner can lift the block.
+    sign_in_blocked: Omittable<bool>,
     /// The fields that change. Null removes an optional one. A new `host`, `port`, `security`, `url` or
     /// `token_url` needs the secrets again.
     #[schemars(with = "SettingChanges")]
@@ -106,6 +108,7 @@ impl NewNotificationChannel {
             status: self.status,
             scenes: Omittable(self.scenes.0.or_else(|| Some(reached.collect()))),
             staff_recipients: Omittable(self.staff_recipients.0.or(owner.map(|address| vec![address]))),
+            sign_in_blocked: Omittable(None),
             settings: Omittable(self.settings.0.or_else(|| Some(json!({})))),
         };
         let empty = NotificationChannel {
@@ -116,6 +119,7 @@ impl NewNotificationChannel {
             lineage,
             scenes: Vec::new(),
             staff_recipients: Vec::new(),
+            sign_in_blocked: false,
             settings: BTreeMap::new(),
             encrypted_keys: String::new(),
         };
@@ -130,6 +134,8 @@ struct GivenChannelFields<'a> {
     scenes: Option<&'a [Scene]>,
     staff_recipients: Option<&'a [String]>,
     settings: Option<&'a Value>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    sign_in_blocked: Option<bool>,
 }
 
 impl NotificationChannelPatch {
@@ -145,6 +151,7 @@ impl NotificationChannelPatch {
             scenes: self.scenes.0.as_deref(),
             staff_recipients: self.staff_recipients.0.as_deref(),
             settings: self.settings.0.as_ref(),
+            sign_in_blocked: self.sign_in_blocked.0,
         }
     }
 
@@ -161,6 +168,7 @@ impl NotificationChannelPatch {
             channel.name = check.value("/name", name);
         }
         channel.status = self.status.0.unwrap_or(channel.status);
+        channel.sign_in_blocked = self.sign_in_blocked.0.unwrap_or(channel.sign_in_blocked);
         if let Some(given) = self.scenes.0 {
             channel.scenes = scenes(&mut check, channel.medium, &given);
         }

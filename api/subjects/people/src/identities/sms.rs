@@ -47,7 +47,7 @@ pub fn sms_countries(api: &ApiState, view: &ReadView) -> ApiResult<Vec<String>> 
         return Ok(Vec::new());
     };
     let channel: NotificationChannel = document.read()?;
-    let is_active = api.lineage().is_some_and(|lineage| channel.may_send(lineage));
+    let is_active = api.lineage().is_some_and(|lineage| channel.may_send(lineage)) && !channel.sign_in_blocked;
     let can_send = is_active && (channel.service != ChannelService::Aliyun || has_provider_template(api, view)?);
     Ok(if can_send { sign_in_settings(view)?.sms_countries } else { Vec::new() })
 }
