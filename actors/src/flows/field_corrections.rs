@@ -57,8 +57,8 @@ pub(super) async fn correct_values(
     Ok(decided)
 }
 
-/// Returns what a correction adds to the surcharges of all units of a line. Old and new values both have
-/// today's price, so a price that was raised since does not make a typing error cost money.
+/// Returns what a correction adds to the surcharges and fees of all units of a line. Old and new values both
+/// have today's price, so a price that was raised since does not make a typing error cost money.
 fn unpaid_surcharge(checkout: &Checkout<'_>, step: &OrderStep, position: usize) -> FlowResult<Money> {
     let rules = checkout.applied_rules()?;
     let line = &step.after.lines[position];
@@ -75,6 +75,12 @@ fn unpaid_surcharge(checkout: &Checkout<'_>, step: &OrderStep, position: usize) 
         let is_added = !old_values.contains_key(&entry.key);
         if is_added && !rules.conditions.asks(field, &goods) {
             return Err(reject(ValueFault::not_offered(&entry.key)));
+        }
+        if let Some(fee) = field.fee_sku_id.filter(|_| is_added) {
+            let price = checkout.view()?.sku(fee)?.map(|sku| sku.terms.price);
+            let price = price.filter(|price| price.currency == currency);
+            let price = price.ok_or_else(|| reject(ValueFault::no_price(&entry.key, currency)))?;
+            more_minor = more_minor.saturating_add(price.minor);
         }
 
         let old_minor =

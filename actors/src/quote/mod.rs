@@ -173,7 +173,7 @@ pub(crate) fn quote(
         &judge,
         address.as_ref(),
         purchase.account,
-        units_of(&supply.rules.policies, items.iter().copied()),
+        units_of(&supply.rules.policies, lines.iter().map(|(article, units)| (article.sku, *units))),
         simulation.map(|simulation| &simulation.uses),
         network,
         options.now_ms,

@@ -1,7 +1,9 @@
-//! Checks the values of a purchase's own fields, and finds their surcharges.
+//! Checks the values of a purchase's own fields, and finds their surcharges and fees.
 //!
 //! A wrong value is left out and reported, so that a cart is still priced after a field has changed.
 //! Rejections are stored, so they never quote a value.
+
+use std::collections::BTreeMap;
 
 use agora_domain::{
     Currency, Rejection, Sku, SkuId,
@@ -9,8 +11,9 @@ use agora_domain::{
     document::{CodedRefusal, RefusalCode},
     fields::{FieldAccess, FieldEntry, FieldOwner, FieldValues, OwnField, check_entered_size, surcharge_of, values_of},
     money::AMOUNT_MINOR_MAX,
+    order::LINES_MAX,
     pricing::Article,
-    purchase::{Purchase, TaxedBy},
+    purchase::{Purchase, TaxedBy, summed_items},
 };
 use agora_storage::Result;
 use serde_json::json;
@@ -142,7 +145,14 @@ fn read_line<'a>(
     // A surcharge would give a price to a SKU that is only given away.
     let is_gift = rules.checkout.is_only_gift(rules.pricing.set(), article.own_price.minor);
     let applies = |field: &&OwnField| (!is_gift || field.surcharge.is_empty()) && rules.conditions.asks(field, &goods);
-    let mut line = Entered::read(open.iter().copied().filter(applies).collect(), values);
+    let mut asked = Vec::new();
+    for field in open.iter().copied().filter(applies) {
+        let fee = field.fee_sku_id.map(|id| supply.sku(id)).transpose()?;
+        if fee.is_none_or(|sku| sku.is_some_and(|sku| sku.terms.sellable)) {
+            asked.push(field);
+        }
+    }
+    let mut line = Entered::read(asked, values);
 
     let mut valid = None;
     for field in line.asked.iter().filter(|field| !field.surcharge.is_empty()) {
@@ -172,13 +182,53 @@ fn agreed(supply: &Supply<'_>, purchase: &Purchase, position: usize) -> Option<V
     sold.first().filter(|_| is_sold).map(|(id, _)| entries_of(*id).to_vec())
 }
 
+/// Returns the units of each fee that the values of some lines need, beyond those among the lines.
+fn missing_fees(rules: &ShopRules, lines: &[(SkuId, u32, &[FieldEntry])]) -> BTreeMap<SkuId, u32> {
+    let mut missing = BTreeMap::<SkuId, u32>::new();
+    for &(_, units, entries) in lines {
+        for fee in rules.fields.fees(entries) {
+            *missing.entry(fee).or_default() += units;
+        }
+    }
+
+    for (sku, units, _) in lines {
+        missing.entry(*sku).and_modify(|due| *due = due.saturating_sub(*units));
+    }
+    missing
+}
+
+/// Appends the lines of the fees that are missing. An edit adds none that its order has lacked before.
+fn add_fees(supply: &Supply<'_>, lines: &mut Vec<(Article, u32)>) -> std::result::Result<(), QuoteError> {
+    if lines.iter().all(|(article, _)| article.entries.is_empty()) {
+        return Ok(());
+    }
+
+    let wanted = lines.iter().map(|(article, units)| (article.sku, *units, article.entries.as_slice()));
+    let mut missing = missing_fees(supply.rules, &Vec::from_iter(wanted));
+    if let Some(agreement) = &supply.own.agreement {
+        let order = &agreement.order;
+        let sold = order.purchased().enumerate().map(|(at, (sku, units))| (sku, units, order.line_fields(at)));
+        for (fee, lacked) in missing_fees(supply.rules, &Vec::from_iter(sold)) {
+            missing.entry(fee).and_modify(|due| *due = due.saturating_sub(lacked));
+        }
+    }
+
+    // Buyers need not be able to order a fee by itself.
+    let fees = summed_items(&Vec::from_iter(missing.into_iter().filter(|(_, units)| *units > 0)))?;
+    lines.extend(supply.articles(&fees, false)?);
+    if lines.len() > LINES_MAX {
+        return Err(Rejection::from(CodedRefusal::limit("the lines of the order", LINES_MAX)).into());
+    }
+    Ok(())
+}
+
 #[derive(Default)]
 pub(super) struct CheckedValues {
     pub(super) of_order: Vec<FieldEntry>,
     pub(super) refusals: Vec<CodedRefusal>,
 }
 
-/// Divides `lines`, which has each SKU once, by the values of the items.
+/// Divides `lines`, which has each SKU once, by the values of the items, and appends their fees.
 pub(super) fn enter(
     supply: &Supply<'_>,
     purchase: &Purchase,
@@ -241,5 +291,7 @@ pub(super) fn enter(
         checked.refusals.extend(fault.map(|fault| fault.refusal(Some((position, article.sku)))));
         article.entries = entries;
     }
+
+    add_fees(supply, lines)?;
     Ok(checked)
 }

@@ -24,6 +24,8 @@ function Cart() {
   if (!cart.value?.lines.length) return html`<${EmptyCart} />`;
   const { lines, quote } = cart.value;
   const shown = announced(quote);
+  // The quote has the lines that are for sale, then their fees, then gifts.
+  const added = shown?.lines.slice(lines.filter((/** @type {any} */ line) => line.sellable).length) ?? [];
   const obstacles = warnings().filter(isObstacle);
   const isOfLine = (/** @type {any} */ warning) => lines.some((/** @type {any} */ line) => line.sku_id === warning.sku_id);
   return html`
@@ -34,6 +36,20 @@ function Cart() {
         ${lines.map((/** @type {any} */ line) => html`
           <${Line} key=${line.id ?? line.sku_id} line=${line} quote=${shown} ...${named(line)} />
         `)}
+        ${added
+          .filter((/** @type {any} */ line) => !line.gift)
+          .map((/** @type {any} */ line) => html`
+            <li>
+              <${Thumb} of=${line.picture} name=${line.name} />
+              <div>
+                <span class="title">${line.name}</span>
+                <span class="faint small">${`${line.quantity} × ${money(line.unit_price)}`}</span>
+              </div>
+              <div class="price">
+                <b>${money(line.total)}</b>
+              </div>
+            </li>
+          `)}
         ${quote?.lines
           .filter((/** @type {any} */ line) => line.gift)
           .map((/** @type {any} */ line) => html`

@@ -8,9 +8,11 @@ use serde::{Deserialize, Serialize};
 use super::value::{FieldType, FieldValue, INTEGER_MAX, ValueRule};
 use crate::{
     check::{Check, FieldFault},
-    document::{DocumentBody, DocumentKind, ListLimit, NoAction, TERMS_LEVEL},
+    document::{DocumentBody, DocumentKind, GUARDS_LEVEL, ListLimit, NoAction, TERMS_LEVEL},
     error_text::ErrorText,
     form,
+    id::SkuId,
+    json_text::optional_id,
     lengths::NAME_CHARS_MAX,
     money::Currency,
     people::{AuditTopic, Permission},
@@ -122,9 +124,15 @@ pub struct OwnField {
     #[schemars(length(max = 1_000))]
     pub condition: Option<String>,
     /// For each currency, an expression for the minor units that a value adds to a line's unit price.
+    /// On a gift card, they become a part of its value.
     #[serde(default)]
     #[schemars(extend("additionalProperties" = {"type": "string", "maxLength": 1_000}))]
     pub surcharge: BTreeMap<String, String>,
+    /// A SKU that is sold with each unit that has a value, in a line of its own with its own price and
+    /// tax. The field is offered only while that SKU is sellable. Absent without a fee.
+    #[serde(default, with = "optional_id", skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Option<SkuId>")]
+    pub fee_sku_id: Option<SkuId>,
     /// Whether a value makes the goods for their buyer, as an engraving does. Such a line is sold without the
     /// right of withdrawal, and only staff can cancel it once it is paid or confirmed. Absent if false.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -159,6 +167,7 @@ impl OwnField {
             choices: Vec::new(),
             condition: None,
             surcharge: BTreeMap::new(),
+            fee_sku_id: None,
             personalises: false,
             position: 0,
             archived: false,
@@ -220,6 +229,7 @@ impl OwnField {
             ("/choices", !self.choices.is_empty(), self.kind.has_choices(), "of the types choice and choices"),
             ("/condition", self.condition.is_some(), is_ordered, "of orders and lines"),
             ("/surcharge", !self.surcharge.is_empty(), is_of_line, "of lines"),
+            ("/fee_sku_id", self.fee_sku_id.is_some(), is_of_line, "of lines"),
             ("/personalises", self.personalises, is_of_line && is_entered, "of lines with the access BUYER"),
         ] {
             check.require(
@@ -308,7 +318,7 @@ impl DocumentBody for OwnField {
         read_permission: Permission::SettingsRead,
         audit_topic: AuditTopic::Settings,
         level: TERMS_LEVEL,
-        additions: &[],
+        additions: &[("fee_sku_id", GUARDS_LEVEL)],
         personal_data: None,
     };
     const LIMIT: Option<ListLimit> = Some(ListLimit::of_all("the number of own fields", DEFINITIONS_MAX));

@@ -5,11 +5,11 @@
 use serde::{Deserialize, Serialize};
 
 use super::{
-    definition::OwnField,
+    definition::{FieldOwner, OwnField},
     set::OwnFields,
     value::{FieldType, FieldValue, FieldValues, GivenValues, is_day},
 };
-use crate::{check::Check, document::CodedRefusal};
+use crate::{check::Check, document::CodedRefusal, id::SkuId};
 
 /// Maximum size of all values of a cart or an order, in bytes.
 const ENTERED_BYTES_MAX: usize = 16 * 1024;
@@ -157,5 +157,12 @@ impl GivenValues {
         let are_values = self.0.values().all(|given| given.is_null() || FieldValue::deserialize(given).is_ok());
         check.require(are_values, at, "must have only texts, whole numbers, booleans and lists of texts");
         self.applied_to(FieldValues::new())
+    }
+}
+
+impl OwnFields {
+    /// Returns the SKU that each of a line's values adds to the order, for those that have a fee.
+    pub fn fees<'a>(&'a self, entries: &'a [FieldEntry]) -> impl Iterator<Item = SkuId> + 'a {
+        entries.iter().filter_map(|entry| self.find(FieldOwner::Line, &entry.key)?.fee_sku_id)
     }
 }

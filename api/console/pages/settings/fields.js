@@ -12,6 +12,7 @@ import { Check, Parsed, Select, Text } from '../../../browser/components/fields.
 import { AddButton, Minor, Optional } from '../../components/inputs.js';
 import { OwnFieldInput, valueIn } from '../../../browser/components/own-field.js';
 import { Card, UnloadedCard } from '../../components/page.js';
+import { SkuFinder, SkuLabel, useSkus } from '../../components/skus.js';
 import { Empty } from '../../components/state.js';
 import { useShopLanguages } from '../../components/translations.js';
 import { ConditionEditor } from '../conditions/editor.js';
@@ -117,6 +118,7 @@ function requestOf({ on, label, help, position, archived, translations, ...form 
     choices: only(type.startsWith('choice'), form.choices),
     condition: only(on === 'line' || on === 'order', form.condition || null),
     surcharge: only(on === 'line', filled(form.surcharge)),
+    fee_sku_id: only(on === 'line', form.fee_sku_id),
     translations: Object.fromEntries(translated),
   };
 }
@@ -210,6 +212,7 @@ function Definition({ field, form, keys }) {
         onInput=${(/** @type {string | null} */ code) => code && field(`surcharge/${code}`, '').onInput('')}
       />
     `}
+    ${surcharge && html`<${Fee} ...${field('fee_sku_id', t('Fee as a product of its own'))} />`}
     <${Text} ...${field('help', t('Hint below the input'))} />
     <${Text}
       ...${field('key', t('Name in files and conditions'))}
@@ -256,6 +259,34 @@ function Surcharge({ currency, value = '', onInput, ...more }) {
       <${Minor} ...${more} currency=${currency} value=${minor} onInput=${setAmount} />
     `}
     <${Check} label=${t('Calculate it with a formula')} value=${isFormula} disabled=${!isAmount} onInput=${setFormula} />
+  `;
+}
+
+/** @param {Bound} props */
+function Fee({ label, value, onInput, fault }) {
+  const sku = useSkus(value ? [value] : [])[value];
+  const pick = (/** @type {import('../../../browser/types').StockLevel} */ one) => onInput(one.sku_id);
+
+  return html`
+    <${SkuFinder} label=${label} fault=${fault} onPick=${pick} />
+    ${value && html`
+      <ul class="picked">
+        <li>
+          <${SkuLabel} of=${sku} />
+          <${Tool}
+            kind="quiet"
+            icon="trash-2"
+            label=${t('Remove {name}', { name: sku?.name ?? '' })}
+            onClick=${() => onInput(null)}
+          />
+        </li>
+      </ul>
+    `}
+    <p class="small dim">
+      ${t(
+        'It is sold with each unit, with its own price and tax. On a gift card, a surcharge becomes its value, and a fee does not.',
+      )}
+    </p>
   `;
 }
 

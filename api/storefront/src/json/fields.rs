@@ -82,7 +82,7 @@ impl<'a> StorefrontField<'a> {
             choices: &field.choices,
             choice_labels: field.choices.iter().map(|choice| (choice.as_str(), field.choice_in(choice, tag))).collect(),
             has_condition: field.condition.is_some(),
-            has_surcharge: !field.surcharge.is_empty(),
+            has_surcharge: !field.surcharge.is_empty() || field.fee_sku_id.is_some(),
             personalises: field.personalises,
         }
     }

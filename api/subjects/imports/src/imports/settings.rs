@@ -89,6 +89,7 @@ fn missing_fields(file: &mut ReadFile, all: &mut OwnFields, may_add: bool) -> Ve
         let has_room = all.of(field.on).len() < FIELDS_MAX && all.0.len() < DEFINITIONS_MAX;
         let obstacle = match check.faults.first() {
             _ if !may_add => Some("that needs the permission settings:write, and a finished upgrade".to_owned()),
+            _ if field.fee_sku_id.is_some() => Some("its fee is a SKU of the other shop: define it again".to_owned()),
             Some(fault) => Some(format!("{} {}", fault.pointer, fault.message)),
             None => (!has_room).then(|| "the shop has too many".to_owned()),
         };

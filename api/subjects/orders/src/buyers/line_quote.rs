@@ -50,7 +50,7 @@ struct LineQuoteRequest {
 struct LineQuote {
     /// The keys of the fields that the client can fill in, in the order of a form.
     asked_fields: Vec<String>,
-    /// What the values add to the price of one unit, before discounts.
+    /// What the values add to the price of one unit, before discounts. It includes the regular prices of their fees.
     surcharge: MoneyView,
 }
 
@@ -68,6 +68,9 @@ async fn quote(mut call: Call, sent: Later<SentBody<LineQuoteRequest>>) -> ApiRe
 
     let rules = call.api.shop.rules()?;
     let (asked_fields, entries) = view.line_entries(&rules, &sku, &values, for_visitor)?;
-    let surcharge = Money::new(surcharge_of(&entries), sku.terms.price.currency).into();
-    Ok(Json::new(&LineQuote { asked_fields, surcharge }).read(&view))
+    let mut surcharge = Money::new(surcharge_of(&entries), sku.terms.price.currency);
+    for fee in rules.fields.fees(&entries) {
+        surcharge = view.sku(fee)?.and_then(|fee| surcharge.plus(fee.terms.price)).unwrap_or(surcharge);
+    }
+    Ok(Json::new(&LineQuote { asked_fields, surcharge: surcharge.into() }).read(&view))
 }
