@@ -33,6 +33,7 @@ impl Default for ShopConfig {
             order_ttl_ms: 15 * 60 * 1000,
             settings: GeneralSettings {
                 set_up_at: None,
+                set_up_level: None,
                 defaults_level: None,
                 name: Some("Agora".to_owned()),
                 currency: Some(Currency::CNY),

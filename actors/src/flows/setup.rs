@@ -4,8 +4,8 @@
 use agora_domain::{
     check::CheckedRule,
     document::{
-        AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, DocumentOperation, DocumentRequest, RefusalCode,
-        TERMS_LEVEL,
+        AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, DocumentOperation, DocumentRequest, GUARDS_LEVEL,
+        RefusalCode, TERMS_LEVEL,
     },
     pricing::{STANDARD_TAX_CLASS, TradeSettings},
     shop::{
@@ -64,6 +64,7 @@ pub(super) async fn set_up(checkout: &Checkout<'_>, setup: &ShopSetup, country: 
             further_languages: before.further_languages.or_else(|| Some(vec![ShopLanguage::ENGLISH])),
             public_url: setup.public_url.clone().or(before.public_url),
             set_up_at: before.set_up_at.or(Some(Timestamp::clamped(checkout.now_ms))),
+            set_up_level: (level >= GUARDS_LEVEL).then_some(level).or(before.set_up_level),
             defaults_level: (level >= TERMS_LEVEL).then_some(level).or(before.defaults_level),
             files_in_own_language: before.files_in_own_language.or((level >= TERMS_LEVEL).then_some(true)),
             rounding: local.rounding,

@@ -18,11 +18,10 @@ use crate::{
     escape::shorten,
     feed_attributes::feed_attribute,
     fields::{
-        AddressPart, ColumnField, ColumnMap, MODELS, TableMode, UNITS, WEIGHT_UNITS, WEIGHTS, currency_in, is_in_cents,
-        is_purchase, title_stem,
+        AddressPart, ColumnField, ColumnMap, MODELS, TableMode, UNITS, WEIGHT_UNITS, WEIGHTS, currency_in,
+        has_later_name, is_in_cents, is_purchase, title_stem,
     },
     formats::{RowReader, record_tables, spreadsheet},
-    later_names::has_later_name,
     problem::{ProblemCode, Problems},
     question::{ImportAnswers, NumberHints, Question, about_map, about_mode},
     record_columns,
@@ -80,6 +79,12 @@ pub struct PlainTable {
     /// Whether these products are a list of changes for an earlier release, which lacks some of their names.
     #[serde(skip)]
     pub was_list_of_changes: bool,
+    /// The position of the price, from 1, if these are products for release 0.9.
+    #[serde(skip)]
+    pub former_price: Option<usize>,
+    /// Whether it can be a table of customers, which release 0.9 imports without a question.
+    #[serde(skip)]
+    pub was_customers: bool,
     /// Whether a proposal is a guess, or probably wrong.
     #[serde(skip)]
     pub(crate) is_doubtful: bool,
@@ -234,6 +239,11 @@ pub fn assign(
     let has_sale = plan.has(ColumnField::SalePrice);
     let is_new = |at: ColumnIndex| has_later_name(columns, at) || is_regular_price(columns.key(at)) && !has_sale;
     let was_list_of_changes = mode == TableMode::Products && plan.without(&given, is_new).has_only_changes();
+    let was_products = plan.without(&given, |at| has_later_name(columns, at)).allows(TableMode::Products);
+    let former_price = plan.find(ColumnField::Price).filter(|_| was_products).map(|at| at + 1);
+    let may_have_cards = mode == TableMode::Customers && given.other_contents(columns) == Some(TableMode::GiftCards);
+    let balance =
+        if may_have_cards { given.named(columns, TableMode::GiftCards).find(ColumnField::Balance) } else { None };
 
     let mut survey = Survey::new(columns, &plan, mode);
     for record in records.take(ROWS_MAX) {
@@ -274,7 +284,7 @@ pub fn assign(
             || plan.postponed.contains(at);
         !is_imported(*at)
             && !survey.samples[*at].is_empty()
-            && (is_of_format || mode == TableMode::Changes && is_of_products)
+            && (is_of_format || mode == TableMode::Changes && is_of_products || balance == Some(*at))
     };
     let skipped = (0..columns.len()).filter(is_skipped).collect();
     columns.take_only(is_imported);
@@ -306,6 +316,8 @@ pub fn assign(
         columns: survey.samples.into_iter().enumerate().map(column).collect(),
         header: columns.hash,
         was_list_of_changes,
+        former_price,
+        was_customers: plan.was_customers,
         hints: NumberHints { stock: survey.stock, has_cents },
         is_doubtful: plan.is_doubtful,
         is_mode_open: plan.is_mode_open,
@@ -330,6 +342,7 @@ struct Assignment {
     postponed: Vec<ColumnIndex>,
     is_doubtful: bool,
     is_mode_open: bool,
+    was_customers: bool,
 }
 
 impl Assignment {
@@ -344,6 +357,7 @@ impl Assignment {
             postponed: Vec::new(),
             is_doubtful: false,
             is_mode_open: false,
+            was_customers: false,
         };
         for (name, field) in map.into_iter().flat_map(|map| &map.0) {
             let wrong = |cause: &str| FileError::BadAssignment(format!("{} {cause}", shorten(name, SAMPLE_CHARS_MAX)));
@@ -410,10 +424,13 @@ impl Assignment {
         }
 
         let is_certain = mode != TableMode::Customers && plan.allows(mode);
-        match self.other_contents(columns).filter(|_| !is_certain) {
-            Some(other) => (Self { is_mode_open: true, ..self.proposed(columns, other) }, other),
-            None => (plan, mode),
-        }
+        let Some(other) = self.other_contents(columns).filter(|_| !is_certain) else { return (plan, mode) };
+
+        // A customer can have a code and a balance too.
+        let proposed = self.proposed(columns, other);
+        let code = proposed.find(ColumnField::CardCode);
+        let was_customers = plan.was_customers && code.is_some_and(|at| !record_columns::is_card_code(columns.key(at)));
+        (Self { is_mode_open: true, was_customers, ..proposed }, other)
     }
 
     /// Returns the mode for reviews or for gift cards, if some columns are theirs. Both have e-mail addresses too.
@@ -456,6 +473,7 @@ impl Assignment {
             answers.map.is_none() && self.proposed(columns, TableMode::Products).has(ColumnField::Price);
         customers.is_mode_open |=
             answers.map.is_none() && orders.has(ColumnField::Total) && orders.has(ColumnField::PaymentMethod);
+        customers.was_customers = !customers.is_mode_open;
         // Orders and parcels whose number has an unusual name have the addresses of their buyers.
         let has_items =
             (orders.has(ColumnField::Title) || orders.has(ColumnField::Sku)) && orders.has(ColumnField::Quantity);

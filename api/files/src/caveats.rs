@@ -46,7 +46,7 @@ impl Caveat {
             (Self::Discount, lacks_discount && is_among(DISCOUNTS, key.trim_end_matches([' ', '(', '%', ')']))),
             (Self::Refusal, mode == TableMode::Customers && has(ColumnField::Marketing) && is_among(REFUSALS, key)),
             (Self::Direction, mode.is_about_goods() && has(ColumnField::Stock) && is_among(DIRECTIONS, key)),
-            (Self::Status, has_status && ColumnField::Status.names().1.contains(&key)),
+            (Self::Status, has_status && ColumnField::Status.first_names().contains(&key)),
         ];
         found.into_iter().find(|(_, is_found)| *is_found).map(|(caveat, _)| caveat)
     }

@@ -15,9 +15,13 @@ use crate::{
     delimited::CELLS_MAX,
     feed_attributes::feed_attribute,
     further_names,
-    later_names::later_names,
     shelf::WeightUnit,
+    table::{ColumnIndex, Columns, in_simplified},
 };
+
+/// In a list of names, it precedes those that release 0.9 does not know. A list of changes that a program
+/// sends must not get another meaning by them.
+pub(crate) const LATER: &str = "|";
 
 #[rustfmt::skip]
 const SKU: &[&str] = &[
@@ -27,12 +31,15 @@ const SKU: &[&str] = &[
     "商家编码", "编码", "货号", "商品货号", "产品编号", "商品编号", "编号", "款号",
     "codice articolo", "codice prodotto", "cod. articolo", "cod. art.", "codice", "riferimento", "skuコード", "商品コード",
     "品番", "商品番号", "商品管理番号",
+    LATER, "referência", "código do produto", "artikelcode", "productcode", "kod produktu", "kod", "indeks",
+    "symbol", "상품코드", "상품 코드", "품번", "料号", "品号",
 ];
 #[rustfmt::skip]
 const BARCODE: &[&str] = &[
     "barcode", "ean", "ean13", "ean-13", "gtin", "upc", "strichcode", "code-barres", "code barres", "código de barras", "codigo de barras", "条码",
     "条形码", "商品条码", "国际条码", "69码",
     "codice a barre", "codice ean", "janコード", "バーコード",
+    LATER, "streepjescode", "kod kreskowy", "kod ean", "바코드",
 ];
 #[rustfmt::skip]
 const TITLE: &[&str] = &[
@@ -40,12 +47,16 @@ const TITLE: &[&str] = &[
     "produktname", "produkt", "artikel", "titre", "nom", "nom du produit", "désignation", "designation", "produit", "article", "título", "titulo",
     "nombre", "nombre del producto", "producto", "artículo", "商品名称", "产品名称", "商品标题", "商品名", "名称", "品名", "标题",
     "nome prodotto", "nome articolo", "titolo", "nome", "prodotto", "articolo", "製品名", "タイトル",
+    LATER, "nome do produto", "produto", "designação", "productnaam", "artikelnaam", "naam", "nazwa produktu",
+    "nazwa towaru", "nazwa", "상품명", "제품명", "품명", "상품 이름", "이름",
 ];
 #[rustfmt::skip]
 const DESCRIPTION: &[&str] = &[
     "description", "product description", "beschreibung", "produktbeschreibung", "description du produit", "descripción", "descripcion", "商品描述",
     "描述", "商品详情", "详情",
     "descrizione", "descrizione prodotto", "商品説明", "商品説明文", "説明",
+    LATER, "descrição", "descricao", "beschrijving", "omschrijving", "opis", "opis produktu", "상품설명",
+    "상품 설명", "상세설명", "설명", "商品说明", "商品介绍",
 ];
 #[rustfmt::skip]
 const PRICE: &[&str] = &[
@@ -54,11 +65,14 @@ const PRICE: &[&str] = &[
     "precio de venta", "precio unitario", "pvp", "nuevo precio", "价格", "售价", "销售价", "销售价格", "零售价", "单价", "商品价格", "新价格",
     "prezzo", "prezzo di vendita", "prezzo unitario", "prezzo ivato", "nuovo prezzo", "販売価格", "価格", "税込価格", "売価",
     "単価", "新価格",
+    LATER, "preço", "preco", "preço de venda", "preço unitário", "prijs", "verkoopprijs", "stuksprijs",
+    "cena brutto", "cena", "cena sprzedaży", "cena detaliczna", "판매가", "판매가격", "판매 가격", "가격", "단가",
 ];
 #[rustfmt::skip]
 const CURRENCY: &[&str] = &[
     "currency", "währung", "waehrung", "devise", "monnaie", "moneda", "divisa", "币种", "货币",
     "valuta", "通貨",
+    LATER, "moeda", "waluta", "통화", "币别",
 ];
 #[rustfmt::skip]
 const QUANTITY: &[&str] = &[
@@ -66,6 +80,8 @@ const QUANTITY: &[&str] = &[
     "menge", "anzahl", "lager", "neuer bestand", "quantité", "quantite", "stock disponible", "en stock", "cantidad", "existencias", "inventario",
     "库存", "库存数量", "现有库存", "库存量", "数量", "新库存",
     "giacenza", "quantità", "quantita", "q.tà", "qtà", "scorte", "magazzino", "nuova giacenza", "在庫数", "在庫数量", "在庫", "新在庫数",
+    LATER, "estoque", "quantidade", "existências", "voorraad", "aantal", "stan magazynowy", "ilość", "ilosc",
+    "재고", "재고수량", "재고 수량", "수량",
 ];
 #[rustfmt::skip]
 pub const WEIGHTS: &[&str] = &[
@@ -78,17 +94,20 @@ const CATEGORIES: &[&str] = &[
     "商品分类", "分类", "类目", "类别",
     "categorie", "カテゴリ", "カテゴリー", "商品カテゴリ",
     "product categories", "product category",
+    LATER, "categorias", "categorieën", "kategoria", "카테고리", "분류", "商品类别",
 ];
 #[rustfmt::skip]
 const TAGS: &[&str] = &[
     "tags", "tag", "schlagwörter", "étiquettes", "etiquetas", "标签",
     "タグ", "product tags",
+    LATER, "tagi", "태그",
 ];
 #[rustfmt::skip]
 const STATUS: &[&str] = &[
     "status", "état", "estado", "状态", "商品状态", "statut", "active", "published", "visible", "aktiv", "veröffentlicht", "sichtbar",
     "actif", "publié", "activo", "publicado", "是否上架", "上架状态",
     "stato", "attivo", "pubblicato", "公開状態", "公開ステータス", "ステータス",
+    LATER, "ativo", "actief", "gepubliceerd", "aktywny", "opublikowany", "상태", "판매상태",
 ];
 #[rustfmt::skip]
 const LOCATION: &[&str] = &[
@@ -97,12 +116,15 @@ const LOCATION: &[&str] = &[
     "niederlassung", "entrepot", "nom de l'entrepôt", "dépôt", "magasin", "succursale", "almacen", "ubicacion", "bodega", "sucursal",
     "仓库名称", "仓库名", "仓库编码", "所在仓库", "门店", "门店名称", "倉庫",
     "deposito", "倉庫名", "保管場所", "店舗", "店舗名",
+    LATER, "armazém", "magazijn", "locatie", "lokalizacja", "창고", "门市",
 ];
 #[rustfmt::skip]
 const PICTURES: &[&str] = &[
     "picture", "pictures", "image", "images", "image url", "photo", "bild", "bilder", "bild-url", "foto", "imagen", "imágenes", "图片", "商品图片",
     "主图", "图片链接",
     "immagine", "immagini", "画像", "商品画像", "画像url",
+    LATER, "imagem", "imagens", "afbeelding", "afbeeldingen", "zdjęcie", "zdjecie", "zdjęcia", "이미지",
+    "대표이미지",
 ];
 const PRODUCT: &[&str] =
     &["handle", "product id", "parent", "parent sku", "model", "modell", "modèle", "modelo", "spu", "商品id", "款式"];
@@ -137,7 +159,20 @@ const OPTIONS: &[&str] = &[
     "size", "color", "colour", "variant", "größe", "groesse", "farbe", "variante", "taille", "couleur", "talla", "tamaño", "尺码", "尺寸", "颜色",
     "规格", "型号",
     "taglia", "colore", "misura", "サイズ", "カラー", "色",
+    LATER, "tamanho", "cor", "maat", "kleur", "rozmiar", "kolor", "사이즈", "색상", "옵션",
 ];
+
+/// Returns whether a column has a name after [`LATER`], perhaps with an addition, or traditional characters.
+pub(crate) fn has_later_name(columns: &Columns, at: ColumnIndex) -> bool {
+    let key = columns.key(at);
+    let is_named =
+        |name: &str| key.strip_prefix(name).is_some_and(|rest| rest.is_empty() || rest.starts_with([' ', '(']));
+    let mut later = ColumnField::ALL.into_iter().flat_map(|field| field.usual_names().skip(field.first_names().len()));
+
+    let name = columns.name(at);
+    let is_traditional = in_simplified(name.to_owned()) != name;
+    is_traditional || later.any(is_named)
+}
 
 /// The meaning of a column.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, JsonSchema)]
@@ -303,7 +338,7 @@ impl ColumnField {
 
     /// Returns its name in a [`ColumnMap`], and the usual names of its column in a table of goods, in
     /// order of preference.
-    pub(crate) fn names(self) -> (&'static str, &'static [&'static str]) {
+    fn names(self) -> (&'static str, &'static [&'static str]) {
         match self {
             Self::Sku => ("sku", SKU),
             Self::Title => ("title", TITLE),
@@ -395,7 +430,12 @@ impl ColumnField {
 
     /// Returns the usual names of its column in all languages, in order of preference.
     pub(crate) fn usual_names(self) -> impl Iterator<Item = &'static str> {
-        self.names().1.iter().copied().chain(later_names(self.name()))
+        self.names().1.iter().copied().filter(|name| *name != LATER)
+    }
+
+    /// Returns the usual names before [`LATER`].
+    pub(crate) fn first_names(self) -> &'static [&'static str] {
+        self.names().1.split(|name| *name == LATER).next().unwrap_or_default()
     }
 
     fn rank_of(self, name: &str) -> Option<usize> {

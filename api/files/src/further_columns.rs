@@ -90,7 +90,7 @@ impl FurtherColumns {
         for field in FIELDS.into_iter().filter(|field| mode.imports(*field)) {
             let found = match table {
                 Some(table) => table.columns.iter().position(|column| column.field == field),
-                None => columns.take(field.names().1),
+                None => columns.take(field.first_names()),
             };
             fields.0.extend(found.map(|_| (positions.len(), field)));
             positions.extend(found);

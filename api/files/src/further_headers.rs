@@ -54,7 +54,7 @@ impl FurtherHeaders {
         let usual = [Field::Sku, Field::Title, Field::Price, Field::Stock, Field::Location, Field::Barcode];
         Self {
             own: keys.clone().filter(|name| !name.is_empty()).map(str::to_owned).collect(),
-            usual: usual.into_iter().flat_map(|field| field.names().1).copied().collect(),
+            usual: usual.into_iter().flat_map(Field::first_names).copied().collect(),
             fields: keys.map(field_of).collect(),
             first_row,
             currency,

@@ -1,11 +1,14 @@
 //! The usual names of the columns that only some tables of products have, in order of preference.
 
+use crate::fields::LATER;
+
 #[rustfmt::skip]
 pub const COST: &[&str] = &[
     "cost per item", "cost", "unit cost", "average unit cost", "cost price", "purchase price", "cost of goods",
     "cost_of_goods_sold", "meta: _wc_cog_cost", "meta: _alg_wc_cog_cost", "einkaufspreis", "ek", "ek-preis",
     "prix d'achat", "precio de coste", "precio de compra", "prezzo di acquisto", "成本价", "成本", "进货价", "进价",
     "采购价", "原価", "仕入価格",
+    LATER, "preço de custo", "custo", "inkoopprijs", "cena zakupu", "원가", "매입가", "공급가",
 ];
 #[rustfmt::skip]
 pub const COMPARE_AT: &[&str] = &[

@@ -37,7 +37,6 @@ mod further_names;
 mod html;
 mod joined_sheets;
 mod json_lines;
-mod later_names;
 mod markets;
 mod moments;
 mod needed_fields;

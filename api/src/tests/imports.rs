@@ -272,8 +272,8 @@ async fn a_list_of_stock_with_a_column_that_earlier_releases_ignore_still_sets_s
 
     for (query, header, units) in [
         ("", "SKU,Name,Regular price,Stock", 9),
-        ("?update_prices=true", "SKU,Name,Regular price,Stock", 8),
-        ("", "SKU,Nazwa,Cena,Stock", 7),
+        ("?update_prices=true", "SKU,Nazwa,Regular price,Stock", 8),
+        ("?update_prices=true", "SKU,Nazwa,Cena,Stock", 7),
     ] {
         let import = bench.import(query, format!("{header}\nT-1,Tea,12.00,{units}\n")).await;
         assert_eq!(price_and_stock(&bench, "T-1").await, (money(1_000), units));
@@ -282,6 +282,39 @@ async fn a_list_of_stock_with_a_column_that_earlier_releases_ignore_still_sets_s
 
     bench.import("", first).await;
     assert_eq!(price_and_stock(&bench, "T-1").await.1, 7, "a repeated import of products changes nothing");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_list_of_stock_sets_its_regular_prices_only_with_update_prices() {
+    let bench = Bench::start().await;
+    bench.set_up().await;
+    let file = |price: &str, units: u32| format!("SKU,Name,Regular price,Stock\nT-1,Tea,{price},{units}\n");
+    bench.import("", file("10.00", 5)).await;
+
+    bench.import("?update_prices=true", file("12.00", 6)).await;
+    assert_eq!(price_and_stock(&bench, "T-1").await, (money(1_200), 6));
+    bench.import("", file("13.00", 7)).await;
+    assert_eq!(price_and_stock(&bench, "T-1").await, (money(1_200), 7));
+
+    let key = json!({"name": "Prices", "permissions": ["catalog:read", "catalog:write"]});
+    let key = text(&bench.write(post("/api/v2/api-keys", key)).await.expect(201)["secret"]);
+    let sent = super::sign_in::with(start("?update_prices=true", file("14.00", 0)), &key);
+    bench.ended(&bench.write(sent).await.expect(202)).await;
+    assert_eq!(price_and_stock(&bench, "T-1").await, (money(1_400), 7));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_table_that_can_have_customers_needs_no_answer_in_a_shop_that_this_release_has_not_set_up() {
+    let bench = Bench::start().await;
+    bench.write(post("/api/v2/setup/defaults", json!({"take": []}))).await.expect(200);
+
+    let import = bench.import("", "Code,Balance,Email\nC-1001,20.00,ada@example.com\n").await;
+    assert_eq!((&import["kind"], counts(&import)), (&json!("CUSTOMERS"), [1, 0, 0, 0]));
+    assert_eq!(bench.problems(&import).await[0]["code"], "COLUMN_SKIPPED");
+    assert_eq!(bench.import("", "Email,Product,Menge\nbo@example.com,Mug,2\n").await["kind"], "CUSTOMERS");
+
+    let cards = "Gift card,Amount,Email\nABCD1234EFGH,20,cy@example.com\n";
+    bench.write(start("?currency=CNY", cards)).await.problem(400, "VALIDATION_FAILED");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -305,6 +338,7 @@ async fn a_problem_names_no_effect_that_an_existing_sku_does_not_have() {
 #[tokio::test(flavor = "multi_thread")]
 async fn reviews_and_gift_cards_in_a_plain_table_wait_for_their_mode() {
     let bench = Bench::start().await;
+    bench.set_up().await;
     bench.import("?currency=CNY", "SKU,Name,Price\nM-1,Mug,10.00\n").await;
     let reviews = "Name,Email,Stars,Review,Date,Product\nReader,reader@example.com,5,Warm,2024-01-02,Mug\n";
     let cards = "Code,Balance,Email\nABCD1234EFGH,20.00,reader@example.com\n";

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::language::ShopLanguage;
 use crate::{
-    document::{AUDIT_LEVEL, DOCUMENTS_LEVEL, DocumentBody, DocumentKind, NoAction, TERMS_LEVEL},
+    document::{AUDIT_LEVEL, DOCUMENTS_LEVEL, DocumentBody, DocumentKind, GUARDS_LEVEL, NoAction, TERMS_LEVEL},
     money::Currency,
     people::{AuditTopic, Permission},
     time::{TimeSpan, Timestamp},
@@ -79,6 +79,9 @@ pub struct GeneralSettings {
     /// When the shop was first set up with `POST /setup`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub set_up_at: Option<Timestamp>,
+    /// The feature level at that time. Releases before 0.10 did not store it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub set_up_level: Option<u32>,
     /// The feature level up to which the shop has taken or declined the protections.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub defaults_level: Option<u32>,
@@ -110,6 +113,7 @@ impl GeneralSettings {
             further_languages: self.further_languages,
             public_url: self.public_url,
             set_up_at: self.set_up_at,
+            set_up_level: self.set_up_level,
             defaults_level: self.defaults_level,
             drop_alerts: self.drop_alerts,
             files_in_own_language: self.files_in_own_language,
@@ -129,6 +133,7 @@ impl DocumentBody for GeneralSettings {
         level: DOCUMENTS_LEVEL,
         additions: &[
             ("set_up_at", AUDIT_LEVEL),
+            ("set_up_level", GUARDS_LEVEL),
             ("defaults_level", TERMS_LEVEL),
             ("language", AUDIT_LEVEL),
             ("further_languages", AUDIT_LEVEL),

@@ -51,7 +51,7 @@ impl ImportStatus {
 #[serde(deny_unknown_fields)]
 #[schemars(inline)]
 pub struct ImportTable {
-    /// Hash of the names of the columns, in hexadecimal.
+    /// Hash of the names of the columns, in hexadecimal. Empty if later imports must not use its `map`.
     pub header: String,
     /// Hash of the whole file.
     pub file: String,

@@ -145,8 +145,10 @@ pub async fn preview(mut call: Call) -> ApiResult<Json<FileReport<'static>>> {
     let rules = call.api.shop.rules()?;
     let adds_settings = access::may_also(&call, Permission::SettingsWrite);
     let adds_costs = access::may_also(&call, Permission::StockWrite);
+    let may_change_stock = call.may(Permission::StockWrite);
+    let request = tables::TableRequest { update_prices, may_change_stock, is_preview: true };
     let read = file.read(&call.api, answers, move |packed, file| -> ApiResult<Contents> {
-        let (mut file, _) = tables::complete(&shop, packed, file, given.clone(), update_prices)?;
+        let (mut file, _) = tables::complete(&shop, packed, file, given.clone(), request)?;
         // Somebody who may import only customers must see the question too.
         let is_proposed = matches!(file.kind, ImportKind::Reviews | ImportKind::GiftCards) && file.has_open_mode();
         if is_proposed && access::check_may_write(caller, file.kind).is_err() {

@@ -118,8 +118,10 @@ pub async fn start(mut call: Call) -> ApiResult<Accepted<DocumentView<Import>>> 
     // A leader of an older release would read the file differently, and cannot store all its goods.
     call.require_level(AUDIT_LEVEL)?;
     let (shop, given) = (call.api.shop.clone(), answers.clone());
+    let may_change_stock = call.may(Permission::StockWrite);
+    let request = tables::TableRequest { update_prices, may_change_stock, is_preview: false };
     let planned = file.read(&call.api, answers, move |packed, file| -> ApiResult<(FilePlan, Option<ImportTable>)> {
-        let (mut file, table) = tables::complete(&shop, packed, file, given.clone(), update_prices)?;
+        let (mut file, table) = tables::complete(&shop, packed, file, given.clone(), request)?;
         file.accept_optional_questions();
         Ok((FilePlan::of(&file, &given, pictures), table))
     });

@@ -5,8 +5,12 @@ use agora_actors::{ReadView, Shop};
 use agora_api_base::{
     kinds::{Import, ImportTable},
     response::problem::{ApiResult, Problem},
+    shared::settings::settings_in,
 };
-use agora_domain::catalogue::{PriceList, PriceListStatus};
+use agora_domain::{
+    catalogue::{PriceList, PriceListStatus},
+    document::GUARDS_LEVEL,
+};
 use agora_files::{ColumnField, ImportAnswers, ProblemCode, QuestionId, ReadFile, Severity, TableMode};
 
 use super::{levels::ShopLocations, packed::PackedFile, shared_codes};
@@ -15,6 +19,14 @@ use super::{levels::ShopLocations, packed::PackedFile, shared_codes};
 const EARLIER_MAX: usize = 20;
 /// Number of rows from which on a table is doubted if nine in ten of them fail.
 const DOUBTED_ROWS_MIN: u64 = 5;
+
+/// The parts of a request that show what a program of an earlier release expects.
+#[derive(Clone, Copy)]
+pub struct TableRequest {
+    pub update_prices: Option<bool>,
+    pub may_change_stock: bool,
+    pub is_preview: bool,
+}
 
 /// Completes a file that was read with `answers`. Returns it with what its import stores of a plain table.
 ///
@@ -25,11 +37,11 @@ pub fn complete(
     packed: &PackedFile,
     file: ReadFile,
     answers: ImportAnswers,
-    update_prices: Option<bool>,
+    request: TableRequest,
 ) -> ApiResult<(ReadFile, Option<ImportTable>)> {
     let may_have_own_currency = answers.currency.is_none();
     let own_currency = answers.shop_currency;
-    let (mut file, table) = complete_table(shop, packed, file, answers, update_prices)?;
+    let (mut file, table) = complete_table(shop, packed, file, answers, request)?;
     let view = shop.read_local()?;
     follow_earlier_imports(&mut file, &view)?;
 
@@ -93,8 +105,9 @@ fn complete_table(
     packed: &PackedFile,
     mut file: ReadFile,
     mut answers: ImportAnswers,
-    update_prices: Option<bool>,
+    request: TableRequest,
 ) -> ApiResult<(ReadFile, Option<ImportTable>)> {
+    let TableRequest { update_prices, may_change_stock, is_preview } = request;
     let Some(header) = file.table.as_ref().map(|table| table.header) else { return Ok((file, None)) };
     let view = shop.read_local()?;
     let earlier = earlier(&view, header)?;
@@ -112,17 +125,32 @@ fn complete_table(
     // Repeating an import changes nothing, whatever was sold since.
     let hash = packed.hash.to_hex().to_string();
     let is_repeated = earlier.iter().any(|table| table.file == hash && table.mode == TableMode::Products.name());
-    if answers.mode.is_none() && !is_repeated && is_former_list_of_changes(&view, &file)? {
+    let mut added_price = None;
+    if answers.mode.is_none() && !is_repeated && may_change_stock && is_former_list_of_changes(&view, &file)? {
+        // With `update_prices`, a program of release 0.9 expects the prices to change.
+        added_price = file.table.as_ref().and_then(|table| table.former_price).filter(|_| update_prices == Some(true));
+        let mut map = answers.map.clone();
+        if let Some(position) = added_price {
+            map.get_or_insert_default().0.push((position.to_string(), ColumnField::Price));
+        }
+
         drop(file);
-        file = read_as(TableMode::Changes, packed, answers.clone())?;
+        file = read_as(TableMode::Changes, packed, ImportAnswers { map, ..answers.clone() })?;
+    }
+
+    let may_be_customers = file.has_open_mode() && file.table.as_ref().is_some_and(|table| table.was_customers);
+    if may_be_customers && !is_preview && settings_in(&view, shop)?.set_up_level < Some(GUARDS_LEVEL) {
+        drop(file);
+        file = read_as(TableMode::Customers, packed, answers.clone())?;
     }
 
     let Some(table) = &mut file.table else { return Ok((file, None)) };
     table.is_remembered = remembered.is_some();
     let stored = ImportTable {
-        header: format!("{header:x}"),
+        // A later import without `update_prices` must not change prices.
+        header: if added_price.is_some() { String::new() } else { format!("{header:x}") },
         file: hash,
-        map: answers.map.is_some().then(|| table.settled_map().to_string()),
+        map: (answers.map.is_some() || added_price.is_some()).then(|| table.settled_map().to_string()),
         mode: table.mode.name().to_owned(),
     };
     let has_both_modes = table.mode == TableMode::Products && table.allows(TableMode::Changes);
