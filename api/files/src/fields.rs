@@ -14,14 +14,10 @@ use crate::{
     },
     delimited::CELLS_MAX,
     feed_attributes::feed_attribute,
-    further_names,
+    further_names::{self, LATER},
     shelf::WeightUnit,
     table::{ColumnIndex, Columns, in_simplified},
 };
-
-/// In a list of names, it precedes those that release 0.9 does not know. A list of changes that a program
-/// sends must not get another meaning by them.
-pub(crate) const LATER: &str = "|";
 
 #[rustfmt::skip]
 const SKU: &[&str] = &[

@@ -1,6 +1,8 @@
 //! The usual names of the columns that only some tables of products have, in order of preference.
 
-use crate::fields::LATER;
+/// In a list of names, it precedes those that release 0.9 does not know. A list of changes that a program
+/// sends must not get another meaning by them.
+pub(crate) const LATER: &str = "|";
 
 #[rustfmt::skip]
 pub const COST: &[&str] = &[

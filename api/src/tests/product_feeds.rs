@@ -165,6 +165,21 @@ async fn a_linked_picture_keeps_500_pixels_or_is_reported() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn an_item_links_its_main_picture_and_the_next_ten() {
+    let shop = FeedingShop::start().await;
+    let mut hashes = Vec::new();
+    for width in 10..23 {
+        hashes.push(text(&upload(&shop.bench, width, 10).await));
+    }
+    let media = Vec::from_iter(hashes.iter().map(|hash| json!({"hash": hash, "alt": ""})));
+    product(&shop.bench, "Tea", &[(100, 1)], json!({"description": "A.", "media": media})).await;
+
+    let (_, file) = shop.feed(json!({"service": "GOOGLE"})).await;
+    let links = Vec::from_iter(hashes.iter().map(|hash| format!("https://shop.example/media/{hash}/1200")));
+    assert_eq!(values(&shop.fetch(&file).await, "additional_image_link"), links[1..11]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn properties_get_their_fixed_english_values_and_unknown_ones_are_reported() {
     let shop = FeedingShop::start().await;
     for (title, attributes) in [

@@ -2,6 +2,7 @@
 
 mod bulk_change;
 mod category;
+mod feed_property;
 mod handling;
 mod import_part;
 mod import_report;
@@ -26,6 +27,7 @@ pub use category::{
     CONDITIONAL_CATEGORIES_MAX, Category, CategoryAction, CategoryStatus, ORDERED_PRODUCTS_MAX, SCHEDULE_MAX,
     ScheduledStatus, SortedProductId,
 };
+pub use feed_property::FeedProperty;
 pub use handling::{Handling, UNLIMITED_UNITS};
 pub use import_part::{IMPORTS_LEVEL, ImportPart};
 pub use import_report::{ImportCounts, ImportReading};

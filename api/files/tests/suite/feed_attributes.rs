@@ -41,6 +41,8 @@ fn any_column_of_a_plain_table_can_be_an_attribute() {
     check(text, "", &["Brand=Example"], &[]);
     check(text, "Stein=attribute", &["Brand=Example", "Stein=Opal"], &[]);
     check(text, "Marke=ignore", &[], &[]);
+    check(&text.replace("Marke", "Vendor"), "", &[], &[]);
+    check(&text.replace("Marke", "Google-Produktkategorie"), "", &["Google product category=Example"], &[]);
 }
 
 #[test]

@@ -116,10 +116,10 @@ impl FeedSource {
         Ok(())
     }
 
-    /// Returns all pictures of a product by their hashes.
+    /// Returns the pictures that a product's items can link to, by their hashes.
     fn pictures<'a>(&self, view: &ReadView, product: &'a Product) -> ApiResult<BTreeMap<&'a str, FeedPicture>> {
-        let of_variants = product.variants.iter().filter_map(|variant| variant.picture.as_deref());
-        let hashes = BTreeSet::from_iter(product.media.iter().map(|one| one.hash.as_str()).chain(of_variants));
+        let main = product.variants.iter().filter_map(|variant| product.picture_of(variant));
+        let hashes = BTreeSet::from_iter(main.chain(general_pictures(product)));
 
         let mut pictures = BTreeMap::new();
         for hash in hashes {
@@ -128,6 +128,12 @@ impl FeedSource {
         }
         Ok(pictures)
     }
+}
+
+/// Returns the first pictures that belong to no variant. One of them can be the main picture.
+fn general_pictures(product: &Product) -> impl Iterator<Item = &str> {
+    let is_general = |hash: &&str| product.variants.iter().all(|variant| variant.picture.as_deref() != Some(*hash));
+    product.media.iter().map(|one| one.hash.as_str()).filter(is_general).take(FURTHER_PICTURES_MAX + 1)
 }
 
 struct ItemWriter<'a> {
@@ -209,9 +215,7 @@ impl ItemWriter<'_> {
         let link = |hash: &str| format!("{origin}{}", pictures[hash].path);
         element(self.xml, "g:image_link", &link(main));
 
-        let is_general =
-            |hash: &&str| *hash != main && content.variants.iter().all(|one| one.picture.as_deref() != Some(*hash));
-        for hash in content.media.iter().map(|one| one.hash.as_str()).filter(is_general).take(FURTHER_PICTURES_MAX) {
+        for hash in general_pictures(content).filter(|hash| *hash != main).take(FURTHER_PICTURES_MAX) {
             element(self.xml, "g:additional_image_link", &link(hash));
         }
         true

@@ -5,46 +5,13 @@
 
 use std::collections::BTreeMap;
 
+use agora_domain::catalogue::FeedProperty;
+
 use super::{kind::FeedService, missing::MissingDatum};
 
 /// Terms of the feed, each with the words that mean it: in lower case, and separated by commas.
 type Vocabulary = &'static [(&'static str, &'static str)];
 
-const NAMES: Vocabulary = &[
-    ("g:brand", "brand, vendor, marke, marque, marca, merk, marka, 品牌, ブランド, 브랜드"),
-    ("g:color", "color, colour, farbe, couleur, colore, cor, kleur, kolor, 颜色, 顏色, 色, カラー, 색상"),
-    (
-        "g:size",
-        "size, größe, grösse, taille, talla, taglia, tamanho, maat, rozmiar, 尺码, 尺碼, 尺寸, \
-         サイズ, 사이즈",
-    ),
-    ("g:material", "material, matière, materiale, materiaal, materiał, 材质, 材質, 素材, 소재"),
-    ("g:pattern", "pattern, muster, motif, estampado, fantasia, padrão, patroon, wzór, 图案, 圖案, 柄, 패턴"),
-    ("g:gender", "gender, geschlecht, sexe, sexo, sesso, geslacht, płeć, 性别, 性別, 适用性别, 適用性別, 성별"),
-    (
-        "g:age_group",
-        "age group, altersgruppe, tranche d'âge, grupo de edad, fascia d'età, faixa etária, \
-         leeftijdsgroep, grupa wiekowa, 年龄段, 年齡層, 年齢層, 연령대",
-    ),
-    (
-        "g:condition",
-        "condition, zustand, état, condición, condizione, condição, conditie, 成色, 商品狀況, \
-         コンディション, 상품 상태",
-    ),
-    (
-        "g:mpn",
-        "mpn, herstellernummer, référence fabricant, referencia del fabricante, codice produttore, \
-         referência do fabricante, fabrikantcode, kod producenta, 制造商零件号, 製造商零件編號, \
-         メーカー品番, 제조사 부품 번호",
-    ),
-    (
-        "g:google_product_category",
-        "google product category, google-produktkategorie, catégorie de produits google, \
-         categoría de producto de google, categoria prodotto google, categoria de produto google, \
-         google-productcategorie, kategoria produktu google, google 商品类别, google 產品類別, \
-         google 商品カテゴリ, google 상품 카테고리",
-    ),
-];
 /// Names with further meanings, such as the genre of a book. They count only with a known value.
 const AMBIGUOUS_NAMES: Vocabulary = &[
     ("g:gender", "genre, género, genere"),
@@ -149,7 +116,7 @@ impl<'a> ItemProperties<'a> {
     /// Adds an option or attribute if it is a property, in place of an earlier one.
     pub fn add(&mut self, name: &str, value: &'a str) {
         let name = normalised(name);
-        if let Some(element) = term_for(NAMES, &name) {
+        if let Some(FeedProperty { element, .. }) = FeedProperty::named(&name) {
             self.values.insert(element, self.fixed_value(element, value).unwrap_or(value));
         } else if let Some(element) = term_for(AMBIGUOUS_NAMES, &name)
             && let Some(value) = self.fixed_value(element, value)
