@@ -20,6 +20,23 @@ const RATING: &[&str] = &["rating", "review_score", "stars", "评分"];
 const TEXT: &[&str] = &["body", "review_content", "comment_content", "review", "text", "评价内容"];
 const AUTHOR: &[&str] = &["reviewer_name", "author", "comment_author", "display_name", "author_name", "评价人"];
 const DATE: &[&str] = &["review_date", "created_at", "comment_date", "date", "评价时间"];
+const NAMES: [(ColumnField, &[&str]); 13] = [
+    (ColumnField::Date, DATE),
+    (ColumnField::Email, &["reviewer_email", "comment_author_email", "email"]),
+    (ColumnField::Product, &["product_handle", "handle"]),
+    (ColumnField::Sku, &["product_sku", "sku", "商家编码"]),
+    (ColumnField::Title, &["product_title", "商品名称"]),
+    (ColumnField::Rating, RATING),
+    (ColumnField::ReviewTitle, &["review_title", "title"]),
+    (ColumnField::Review, TEXT),
+    (ColumnField::Name, AUTHOR),
+    (ColumnField::Status, &["published", "curated", "state", "comment_approved", "status"]),
+    (ColumnField::Reply, &["reply", "商家回复"]),
+    (ColumnField::Pictures, &["picture_urls", "media"]),
+    (ColumnField::Id, &["comment_id", "id"]),
+];
+/// The words for a review that waits for moderation.
+const PENDING: &str = "pending|unpublished|unapproved|not-yet|hold|hidden|flagged|draft|inactive|0|false|no";
 /// A column that only this program writes, and the name and title of its format.
 const PROGRAMS: [(&str, &str, &str); 4] = [
     ("reviewer_name", "judgeme_reviews", "Judge.me reviews"),
@@ -32,7 +49,6 @@ const SHOP_HANDLE: &str = "judgeme-shop-reviews";
 
 struct ReviewRows {
     properties: Properties,
-    /// The e-mail address, which is read like that of a customer.
     fields: FieldColumns,
     handle: Option<ColumnIndex>,
     sku: Option<ColumnIndex>,
@@ -74,33 +90,17 @@ pub fn recognise(header: &mut Columns) -> Option<Box<dyn RowReader>> {
 
     let program = PROGRAMS.into_iter().find(|(column, ..)| columns.has(column));
     let (_, name, title) = program.unwrap_or(("", "reviews", "Reviews"));
-    let date = columns.take(DATE);
-    let email = columns.take(&["reviewer_email", "comment_author_email", "email"]);
+    let mut fields = FieldColumns(Vec::new());
+    for (field, names) in NAMES {
+        fields.0.extend(columns.take(names).map(|at| (at, field)));
+    }
+
+    let dates = Vec::from_iter(fields.find(ColumnField::Date));
     let rows = ReviewRows {
-        properties: Properties {
-            dates: Vec::from_iter(date),
-            currency: CurrencyRule::InFile,
-            ..Properties::new(name, title, ImportKind::Reviews)
-        },
-        fields: FieldColumns(Vec::from_iter(email.map(|at| (at, ColumnField::Email)))),
-        handle: columns.take(&["product_handle", "handle"]),
-        sku: columns.take(&["product_sku", "sku", "商家编码"]),
         product_id: columns.take(&["comment_post_id", "product_id"]),
-        product_title: columns.take(&["product_title", "商品名称"]),
-        rating: columns.take(RATING),
-        title: columns.take(&["review_title", "title"]),
-        text: columns.take(TEXT),
-        author: columns.take(AUTHOR),
-        date,
-        status: columns.take(&["published", "curated", "state", "comment_approved", "status"]),
-        reply: columns.take(&["reply", "商家回复"]),
-        pictures: columns.take(&["picture_urls", "media"]),
-        id: columns.take(&["comment_id", "id"]),
         parent: columns.take(&["comment_parent", "parent"]),
         user: columns.peek(&["user_id"]),
-        positions: HashMap::new(),
-        answers: Vec::new(),
-        of_shop: None,
+        ..ReviewRows::new(Properties { dates, ..Properties::new(name, title, ImportKind::Reviews) }, fields)
     };
 
     header.take_only(|at| columns.is_used(at));
@@ -109,28 +109,7 @@ pub fn recognise(header: &mut Columns) -> Option<Box<dyn RowReader>> {
 
 /// Returns the reader of a plain table.
 pub fn assigned(properties: Properties, fields: FieldColumns) -> Box<dyn RowReader> {
-    Box::new(ReviewRows {
-        properties: Properties { kind: ImportKind::Reviews, currency: CurrencyRule::InFile, ..properties },
-        handle: fields.find(ColumnField::Product),
-        sku: fields.find(ColumnField::Sku),
-        product_id: None,
-        product_title: fields.find(ColumnField::Title),
-        rating: fields.find(ColumnField::Rating),
-        title: fields.find(ColumnField::ReviewTitle),
-        text: fields.find(ColumnField::Review),
-        author: fields.find(ColumnField::Name),
-        date: fields.find(ColumnField::Date),
-        status: fields.find(ColumnField::Status),
-        reply: fields.find(ColumnField::Reply),
-        pictures: fields.find(ColumnField::Pictures),
-        id: fields.find(ColumnField::Id),
-        parent: None,
-        user: None,
-        positions: HashMap::new(),
-        answers: Vec::new(),
-        of_shop: None,
-        fields,
-    })
+    Box::new(ReviewRows::new(properties, fields))
 }
 
 /// Reads `4`, and the `4.0` or `4,0` of a spreadsheet.
@@ -140,12 +119,42 @@ fn stars_in(cell: &str) -> Option<u8> {
 }
 
 impl ReviewRows {
+    fn new(properties: Properties, fields: FieldColumns) -> Self {
+        Self {
+            properties: Properties { kind: ImportKind::Reviews, currency: CurrencyRule::InFile, ..properties },
+            handle: fields.find(ColumnField::Product),
+            sku: fields.find(ColumnField::Sku),
+            product_id: None,
+            product_title: fields.find(ColumnField::Title),
+            rating: fields.find(ColumnField::Rating),
+            title: fields.find(ColumnField::ReviewTitle),
+            text: fields.find(ColumnField::Review),
+            author: fields.find(ColumnField::Name),
+            date: fields.find(ColumnField::Date),
+            status: fields.find(ColumnField::Status),
+            reply: fields.find(ColumnField::Reply),
+            pictures: fields.find(ColumnField::Pictures),
+            id: fields.find(ColumnField::Id),
+            parent: None,
+            user: None,
+            positions: HashMap::new(),
+            answers: Vec::new(),
+            of_shop: None,
+            fields,
+        }
+    }
+
     /// Returns `None` for a review that the other shop has discarded. An unknown word publishes nothing.
-    fn status(&self, cells: &Cells<'_>) -> Option<ReviewStatus> {
+    fn status(&self, cells: &Cells<'_>, shelf: &mut Shelf) -> Option<ReviewStatus> {
         match key(cells.text(self.status)).as_str() {
             "" | "ok" | "published" | "approved" | "active" | "1" | "true" | "yes" => Some(ReviewStatus::Published),
             "spam" | "trash" | "post-trashed" | "rejected" => None,
-            _ => Some(ReviewStatus::Pending),
+            word if PENDING.split('|').any(|known| known == word) => Some(ReviewStatus::Pending),
+            _ => {
+                let message = "Agora has no such status: the review is not published";
+                shelf.problems.change(&cells.place(self.status), ProblemCode::UnknownWord, message);
+                Some(ReviewStatus::Pending)
+            }
         }
     }
 
@@ -195,7 +204,8 @@ impl RowReader for ReviewRows {
         let code = |column| unescape_code(cells.text(column)).to_owned();
         let CellPlace { row, line, .. } = cells.place(self.rating);
         let is_answer = !matches!(cells.text(self.parent), "" | "0");
-        let Some(status) = self.status(cells).filter(|status| !is_answer || *status == ReviewStatus::Published) else {
+        let status = self.status(cells, shelf);
+        let Some(status) = status.filter(|status| !is_answer || *status == ReviewStatus::Published) else {
             let message = "the other shop has hidden it: it is left out";
             return shelf.problems.leave_out(&cells.place(self.status), ProblemCode::ReviewHidden, message);
         };

@@ -172,6 +172,15 @@ fn customers_with_a_rating_or_a_members_card_need_no_answer() {
 }
 
 #[test]
+fn only_an_unknown_status_of_a_review_is_a_warning() {
+    for (word, problems) in [("Pending", vec![]), ("Freigegeben", vec![ProblemCode::UnknownWord])] {
+        let file = read_as(&REVIEWS.replace("Active", word), Some(TableMode::Reviews), None);
+        let status = file.catalogue.reviews[0].status;
+        assert_eq!((status, codes(&file)), (agora_domain::reviews::ReviewStatus::Pending, problems));
+    }
+}
+
+#[test]
 fn reviews_and_gift_cards_can_be_assigned() {
     let review = read_as(REVIEWS, Some(TableMode::Reviews), None).catalogue.reviews.remove(0);
     assert_eq!(
