@@ -334,7 +334,7 @@ mod tests {
             line: None,
             reversal: None,
         });
-        let statement = Statement { rows: rows.collect(), fees: Vec::new() };
+        let statement = Statement { rows: rows.collect(), ..Statement::default() };
         Comparison::of(&statement, &books, StatementSource::Upload, Timestamp::from_ms(now_ms).unwrap())
     }
 

@@ -14,6 +14,9 @@ pub struct Statement {
     pub rows: Vec<StatementRow>,
     /// One sum per currency; negative if the provider has returned more fees than it has charged.
     pub fees: Vec<Money>,
+    /// Money that the provider holds for undecided disputes. The `number` of each row is the transaction id
+    /// of its payment. The books have no such transfer, so a row counts only if they lack its dispute.
+    pub holds: Vec<StatementRow>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -96,7 +96,13 @@ pub fn add(statement: &mut Statement, transaction: PaypalTransaction) -> Result<
         "T1106" | "T1107" | "T1201" if gross.minor < 0 => TransferKind::Refund,
         // The later steps of a chargeback.
         "T1202" | "T1205" | "T1207" | "T1208" => TransferKind::Reversal,
-        // Holds, conversions, payouts to the bank and the merchant's own purchases.
+        "T1110" if gross.minor < 0 => {
+            let PaypalTransaction { related_id: number, id: provider_ref, .. } = transaction;
+            let kind = TransferKind::Reversal;
+            let hold = StatementRow { kind, number, provider_ref, amount: charged(gross), at_ms, line, reversal: None };
+            return rows::add_hold(statement, hold);
+        }
+        // Other holds, conversions, payouts to the bank and the merchant's own purchases.
         _ => return Ok(()),
     };
 

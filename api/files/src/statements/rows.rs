@@ -193,12 +193,18 @@ pub fn missing_totals() -> StatementError {
 }
 
 pub fn add_row(statement: &mut Statement, row: StatementRow) -> Result<(), StatementError> {
-    if statement.rows.len() == STATEMENT_ROWS_MAX {
+    if statement.rows.len() + statement.holds.len() == STATEMENT_ROWS_MAX {
         return Err(StatementError::TooLarge { max: STATEMENT_ROWS_MAX, what: "rows" });
     }
     // The list of fees counts the currencies.
     add_fee(statement, Money::new(0, row.amount.currency))?;
     statement.rows.push(row);
+    Ok(())
+}
+
+pub fn add_hold(statement: &mut Statement, row: StatementRow) -> Result<(), StatementError> {
+    add_row(statement, row)?;
+    statement.holds.extend(statement.rows.pop());
     Ok(())
 }
 

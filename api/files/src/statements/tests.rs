@@ -49,7 +49,7 @@ fn expected(provider: PaymentMethod) -> ExpectedStatement<'static> {
 
 fn content(file: &[u8], expected: &ExpectedStatement<'_>) -> String {
     match read_statement(file, expected) {
-        Ok(Statement { rows, fees }) => {
+        Ok(Statement { rows, fees, .. }) => {
             let rows = rows
                 .iter()
                 .map(|row| format!("{:?} {} {} {}h", row.kind, row.number, row.amount, row.at_ms / 3_600_000 % 24));
@@ -201,7 +201,7 @@ fn unionpays_own_sample_adds_up_to_its_summary() {
     let file = include_bytes!("unionpay-sample.zip");
     let own = ExpectedStatement { date: "2015-09-05", merchant: "802310048993424", ..expected(Unionpay) };
 
-    let Statement { rows, fees } = read_statement(file, &own).unwrap();
+    let Statement { rows, fees, .. } = read_statement(file, &own).unwrap();
     assert_eq!(rows.iter().map(|row| row.amount.minor).sum::<i64>(), 1_322_700);
     assert_eq!(fees[0].minor, 7_936);
     assert_eq!(content(file, &ExpectedStatement { date: "2015-09-06", ..own }), "WRONG_DAY");

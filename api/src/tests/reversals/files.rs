@@ -23,7 +23,7 @@ pub(super) async fn compare(shop: &Bench, provider: &str, field: &str, value: &s
     (path, result)
 }
 
-async fn upload(shop: &ProviderBench, path: &str) -> Value {
+pub(super) async fn upload(shop: &ProviderBench, path: &str) -> Value {
     let file = shop.fake.day_file(&shop.fake.today());
     shop.write(ask(Method::POST, &format!("{path}/file")).bytes(file)).await.expect(200)
 }

@@ -5,7 +5,7 @@ use agora_api_payments::jobs::webhook_checks::check_webhooks;
 use agora_fake_providers::{Outage, Quirk};
 
 use super::{
-    files::{compare, office},
+    files::{compare, differences, office, upload},
     *,
 };
 
@@ -72,6 +72,20 @@ async fn a_window_books_its_payments_before_it_fails_for_their_reversals() {
             assert_eq!(sale.state().await, "PAID 0", "{brand:?}");
         }
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_uploaded_hold_is_a_difference_until_its_dispute_is_known() {
+    let shop = office(Brand::Paypal).await;
+    let sale = Sale::paid(&shop, Brand::Paypal).await;
+    let (path, _) = compare(&shop, "paypal", "date", "today").await;
+    shop.fake.dispute(&sale.pay_no, "needs_response");
+
+    assert_eq!(upload(&shop, &path).await["status"], "DIFFERENCES");
+    assert_eq!(differences(&shop, &path).await[0].0, "REVIEW_REVERSAL");
+
+    sale.query().await;
+    assert_eq!(upload(&shop, &path).await["status"], "MATCHED");
 }
 
 /// paypal/PayPal-NET-SDK#199: PayPal sent no event for a new dispute.

@@ -56,6 +56,7 @@ impl PeriodBooks<'_> {
         for row in &mut statement.rows {
             self.number_reversal(row, &mut books)?;
         }
+        self.add_unknown_disputes(&mut statement)?;
         for number in statement.rows.iter().map(|row| &row.number).chain(&books.expected) {
             if !books.transfers.contains_key(number)
                 && let Some(transfer) = self.find(number)?

@@ -11,7 +11,7 @@ use agora_domain::{
     order::PaymentMethod,
     payments::{
         Comparison, LocalBooks, LocalTransfer, Payment, Payout, PayoutStatus, Refund, Reversal, ReversalKind,
-        ReversalStatus, RowReversal, StatementRow, TransferKind, TransferProgress,
+        ReversalStatus, RowReversal, Statement, StatementRow, TransferKind, TransferProgress,
     },
 };
 
@@ -74,6 +74,18 @@ impl PeriodBooks<'_> {
                 books.transfers.insert(booked.number.clone(), booked);
             }
             None => (row.number, row.reversal) = (id.to_string(), Some(reported)),
+        }
+        Ok(())
+    }
+
+    /// Makes a row of each hold on a payment without a dispute. It cannot be booked, because it does not
+    /// name its dispute: a query of the payment finds that.
+    pub(super) fn add_unknown_disputes(&self, statement: &mut Statement) -> ApiResult<()> {
+        for hold in statement.holds.drain(..).filter(|_| self.has_reversals) {
+            let Some((id, payment)) = self.captured(&hold.number)? else { continue };
+            if self.reversals_of(&payment)?.iter().all(|(_, known)| known.kind != ReversalKind::Dispute) {
+                statement.rows.push(StatementRow { number: id.to_string(), ..hold });
+            }
         }
         Ok(())
     }
