@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     scene::{Audience, MESSAGE_ADDITIONS, Scene},
-    template_text::{LINK_VARIABLE, TemplateText, has_link_variable, scene_variables},
+    template_text::{LINK_VARIABLE, TemplateText, has_host, has_link_variable, scene_variables},
 };
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -113,8 +113,7 @@ impl NotificationTemplate {
             check.require(!has_address, at, "must have no web address, because it could be mistaken for the button");
         } else if self.scene.audience() == Audience::Phone {
             // A telephone also makes a link of a bare domain.
-            let continues_host = |rest: &str| rest.starts_with(|next: char| next.is_alphabetic() || next == '{');
-            let is_safe = !has_address && !text.split('.').skip(1).any(continues_host);
+            let is_safe = !has_address && !has_host(text, char::is_alphabetic);
             check.require(is_safe, at, "must have no web address, because it could receive the code");
         }
         let mut known = scene_variables(self.scene);

@@ -66,14 +66,13 @@ impl<'a> TemplateText<'a> {
         const CODE: &str = "{{code}}";
         let text = self.filled(&|name| (name != "code").then(|| "x".to_owned()));
 
-        let continues_host = |rest: &str| rest.starts_with(|next: char| next.is_alphanumeric() || next == '{');
-        let has_host = |word: &str| word.split('.').skip(1).any(continues_host);
+        let is_address = |word: &str| has_host(word, char::is_alphanumeric);
         // Chinese has no spaces, so other letters end a host. They do not end its path.
         let is_in_host =
-            text.split(|sign: char| !sign.is_ascii_graphic()).any(|run| run.contains(CODE) && has_host(run));
+            text.split(|sign: char| !sign.is_ascii_graphic()).any(|run| run.contains(CODE) && is_address(run));
         let before_codes = text.split_whitespace().filter_map(|word| Some(word.rsplit_once(CODE)?.0));
         let mut before_paths = before_codes.filter_map(|start| Some(start.rsplit_once(['/', '?', '#'])?.0));
-        is_in_host || before_paths.any(has_host)
+        is_in_host || before_paths.any(is_address)
     }
 
     /// Whether the link is a word of its own wherever it occurs. Otherwise its token could become
@@ -89,6 +88,11 @@ impl<'a> TemplateText<'a> {
         }
         true
     }
+}
+
+/// Whether a text has a dot that a variable follows, or a character with which the label of a host starts.
+pub(super) fn has_host(text: &str, starts_label: fn(char) -> bool) -> bool {
+    text.split('.').skip(1).any(|rest| rest.starts_with(|next: char| starts_label(next) || next == '{'))
 }
 
 /// Returns the variables of a scene, without [`LINK_VARIABLE`].
