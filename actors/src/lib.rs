@@ -114,3 +114,4 @@ pub use read::{CartPosition, CaseError, FeedItem, FeedSlice, Movement, OrderFilt
 pub use request::{Consistency, ReadError, WriteError, WriteRequest, Written};
 pub use rules::ShopRules;
 pub use shop::Shop;
+pub use submit::{forget_writes, noting_writes};

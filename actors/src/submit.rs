@@ -8,10 +8,12 @@
 //! this says nothing about the earlier one.
 
 use std::{
+    cell::Cell,
     sync::{Arc, atomic::Ordering},
     time::Duration,
 };
 
+use agora_domain::Answer;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
@@ -27,6 +29,20 @@ use crate::{
 
 /// Maximum pause between two attempts. A change of leader ends it early.
 const ATTEMPT_PAUSE: Duration = Duration::from_millis(20);
+
+tokio::task_local! {
+    static HAS_WRITTEN: Cell<bool>;
+}
+
+/// Runs `work`, and also returns whether a write that its own task has submitted was accepted.
+pub async fn noting_writes<T>(work: impl Future<Output = T>) -> (T, bool) {
+    HAS_WRITTEN.scope(Cell::new(false), async { (work.await, HAS_WRITTEN.with(Cell::get)) }).await
+}
+
+/// Makes [`noting_writes`] ignore the writes so far.
+pub fn forget_writes() {
+    let _ = HAS_WRITTEN.try_with(|has_written| has_written.set(false));
+}
 
 /// Submits the writes of this node's clients.
 pub(crate) struct Submitter {
@@ -76,6 +92,9 @@ impl Submitter {
             && result == Err(WriteError::CROWDED)
         {
             place.turned_away();
+        }
+        if result.as_ref().is_ok_and(|written| !matches!(written.answer, Answer::Refused(_))) {
+            let _ = HAS_WRITTEN.try_with(|has_written| has_written.set(true));
         }
         self.node.counters.stages.submit.record(begun, self.node.now());
         result

@@ -511,6 +511,10 @@ impl Call {
     }
 
     async fn submit(&self, key: KeyRef, is_own_key: bool, command: Command) -> ApiResult<Written> {
+        // Earlier writes have only prepared this one, such as by creating a guest's account.
+        if is_own_key {
+            agora_actors::forget_writes();
+        }
         let request = WriteRequest { key, trace: self.trace, command, requester: self.requester };
         // Until the upgrade is finished, the leader does not receive the credential.
         if self.requester.credential != Credential::Permanent && self.require_level(AUDIT_LEVEL).is_err() {

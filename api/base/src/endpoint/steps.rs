@@ -11,7 +11,7 @@ use std::{
     time::Duration,
 };
 
-use agora_actors::{Consistency, network_of};
+use agora_actors::{Consistency, network_of, noting_writes};
 use agora_domain::people::{Credential, Requester};
 use agora_language::Language;
 use axum::{
@@ -145,7 +145,12 @@ async fn answer(api: ApiState, measured: Arc<MeasuredEndpoint>, request: Request
     let allowance = admitted.as_ref().ok().and_then(|(_, allowance)| *allowance);
     let result = match admitted {
         Ok((caller, _)) => {
-            entry.span.around(pin!(run(&api, endpoint, caller, parts, body, (trace, &language, started)))).await
+            let running = pin!(run(&api, endpoint, caller, parts, body, (trace, &language, started)));
+            match entry.span.around(pin!(noting_writes(running))).await {
+                // A write may only prepare the request, or record a failed attempt. So a rejection stays definite.
+                (Err(problem), true) if problem.code.status().is_server_error() => Err(problem.after_write()),
+                (result, _) => result,
+            }
         }
         Err(problem) => Err(problem),
     };
@@ -300,7 +305,6 @@ async fn run(
     };
     // A handler can fail after its write, such as when it reads its response on a node that is catching up.
     if let Err(problem) = &mut result
-        && problem.code.status().is_server_error()
         && has_written.load(Ordering::Relaxed)
     {
         problem.applied = WasApplied::Unknown;
