@@ -140,6 +140,21 @@ test('nothing is sent without consent, and a purchase is reported once without i
   assert.equal(named('Add to Cart').length, 1);
 });
 
+test('a visitor is asked again when a script gets another host', async () => {
+  const chat = { name: 'Chat', source: 'window.chatId = 7;', hosts: ['https://chat.example'] };
+  const first = await asShop('POST', '/scripts', chat);
+  await visitAny();
+  await page.goto(home);
+  await press('Accept all');
+  await asShop('DELETE', `/scripts/${first.id}`);
+
+  const second = await asShop('POST', '/scripts', { ...chat, hosts: ['https://ads.example'] });
+  await page.reload();
+  await button('Accept all').waitFor();
+  assert.equal(await page.evaluate(() => globalThis.chatId), undefined);
+  await asShop('DELETE', `/scripts/${second.id}`);
+});
+
 test('a published theme asks for consent too, and sells on a phone', async running => {
   const [{ id }] = (await asShop('GET', '/themes')).data;
   await asShop('POST', `/themes/${id}/publish`, {});

@@ -23,8 +23,8 @@ function element(tag, properties, ...children) {
   return made;
 }
 
-/** A consent covers only what the visitor has read. @param {Script} script */
-const keyOf = ({ service, purpose, name, url }) => [service, purpose, name, url?.split('/')[2]].join(' ');
+/** A consent covers only what the visitor has read, and the hosts that the script reached then. @param {Script} script */
+const keyOf = ({ service, purpose, name, url, hosts }) => [service, purpose, name, url?.split('/')[2], ...hosts].join(' ');
 
 /** @param {Script} script @returns {boolean | undefined} */
 function choiceAbout(script) {

@@ -1,6 +1,6 @@
 // The services for which a merchant enters only an id. `src/scripts/services.rs` has their hosts.
 
-/** @typedef {{ service: string, site_id: string, name: string, purpose: string, url: string | null, file: string | null }} Script */
+/** @typedef {{ service: string, site_id: string, name: string, purpose: string, url: string | null, hosts: string[], file: string | null }} Script */
 /** @typedef {import('./shop-events.js').Goods} Goods */
 
 /** @type {any} */

@@ -356,6 +356,12 @@ impl Cart {
         }
     }
 
+    /// Goods that return to the cart are another purchase, so their exception must be confirmed again.
+    fn end_waivers_of_removed(&mut self, earlier: &[CartLine]) {
+        let has = |lines: &[CartLine], sku: &String| lines.iter().any(|line| line.sku_id.to_string() == *sku);
+        self.confirmed_exceptions.retain(|sku| has(&self.lines, sku) || !has(earlier, sku));
+    }
+
     /// Quantities are not added: somebody who chose one teapot on each of two devices wants one.
     fn absorb(&mut self, guest: Self) {
         for line in guest.lines {
@@ -439,6 +445,7 @@ impl DocumentBody for Cart {
                 return Ok((closed.changed_at(now_ms), "checked_out"));
             }
         }
+        self.end_waivers_of_removed(&before.lines);
         self.check_size()?;
         // A repeated request keeps the version, so it does not disturb a checkout in another tab.
         Ok((if self == before { self } else { self.changed_at(now_ms) }, "changed"))
@@ -464,6 +471,14 @@ mod tests {
     fn set(cart: Cart, sku: u128, quantity: u32, now_ms: i64) -> Result<Cart, CodedRefusal> {
         let price = Some(SeenPrice::from(Money::new(100, Currency::CNY)));
         Ok(cart.perform((CartAction::SetLine { sku_id: SkuId(Uid(sku)), quantity, price }, now_ms))?.0)
+    }
+
+    #[test]
+    fn a_waiver_ends_when_its_goods_leave_the_cart() {
+        let skus = |numbers: &[u128]| Vec::from_iter(numbers.iter().map(|number| SkuId(Uid(*number)).to_string()));
+        let confirmed = Cart { confirmed_exceptions: skus(&[1, 2, 3]), ..cart([(1, 1), (2, 1)]) };
+        let changed = set(set(confirmed, 1, 0, 0).unwrap(), 2, 5, 0).unwrap();
+        assert_eq!(set(changed, 1, 1, 0).unwrap().confirmed_exceptions, skus(&[2, 3]));
     }
 
     fn cart(lines: impl IntoIterator<Item = (u128, u32)>) -> Cart {

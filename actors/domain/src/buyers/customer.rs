@@ -441,9 +441,10 @@ impl Customer {
             number: origin.number.or_else(|| given.origin.number.clone()),
             customer_since: origin.customer_since.or(given.origin.customer_since),
         });
-        let consent = |own: Option<bool>, given: Option<bool>| if given == Some(false) { given } else { own.or(given) };
-        self.accepts_marketing = consent(self.accepts_marketing, given.accepts_marketing);
-        self.accepts_sms_marketing = consent(self.accepts_sms_marketing, given.accepts_sms_marketing);
+        if !moved.phone.is_empty() && (is_first || self.phone.is_empty()) {
+            self.set_phone(moved.phone.clone());
+        }
+        self.take_consents(moved);
         self.level = self.level.or_else(|| moved.level.clone());
         if self.tags.is_empty() {
             self.tags.clone_from(&given.tags);
@@ -453,9 +454,6 @@ impl Customer {
         }
         if !moved.name.is_empty() && (is_first || self.name.is_none()) {
             self.name = Some(moved.name.clone());
-        }
-        if !moved.phone.is_empty() && (is_first || self.phone.is_empty()) {
-            self.phone.clone_from(&moved.phone);
         }
         // Addresses that the customer has removed do not return.
         if is_first || self.addresses_added == 0 {
@@ -509,6 +507,12 @@ impl Customer {
         self.registration == Some(Registration::Guest)
     }
 
+    /// Refuses to give a guest a level, a tier or a referrer.
+    pub fn refusal_as_guest(&self, detail: &str) -> CodedRefusal {
+        let details = json!({"reason": "GUEST", "agent_id": self.agent_id, "referrer_id": self.referrer_id});
+        CodedRefusal::new(RefusalCode::InvalidTransition, detail, &details)
+    }
+
     /// # Errors
     /// `INVALID_TRANSITION` for a guest, once the shop is set up. Release 0.7 accepts such a credit.
     pub fn check_wallet_credit(&self, is_shop_set_up: bool) -> Result<(), CodedRefusal> {
@@ -522,9 +526,10 @@ impl Customer {
     /// Returns the guest as part of a customer who has moved to this address. Its messages go there, and
     /// it has no code, so no address leads to it and no checkout uses it again.
     #[must_use]
-    pub fn adopted(self, email: &str, revoked_index: Option<u64>) -> Self {
+    pub fn adopted(mut self, email: &str, revoked_index: Option<u64>) -> Self {
         let revoked_index = revoked_index.or(self.revoked_index);
-        Self { email: Some(email_key(email)), code: None, revoked_index, ..self.signed_out() }
+        self.set_email(email);
+        Self { code: None, revoked_index, ..self.signed_out() }
     }
 
     /// Returns an adopted guest as the guest of its new address.
@@ -700,12 +705,15 @@ impl DocumentBody for Customer {
                     referrer_id: self.referrer_id,
                     sign_in_epoch: self.sign_in_epoch,
                     revoked_index: self.revoked_index,
+                    staff_email_index: self.staff_email_index,
                     erased_at: self.erased_at.or(Some(at)),
                     discarded: self.discarded,
                     ..Self::of_account(self.account_id)
                 };
                 return Ok((erased.signed_out(), "erased"));
             }
+            // The tokens of an erased buyer's orders still show her gift codes.
+            CustomerAction::ConfirmEmail => self.staff_email_index = None,
             _ if self.erased_at.is_some() => {
                 let detail = format!("{} was erased: create a new customer", self.account_id);
                 return Err(CodedRefusal::new(RefusalCode::InvalidTransition, detail, &json!({})));
@@ -745,14 +753,14 @@ impl DocumentBody for Customer {
             }
             CustomerAction::VerifyEmail => self.email_verified = true,
             CustomerAction::RequestEmail { email } => self.new_email = Some(email),
-            CustomerAction::ConfirmEmail => self.staff_email_index = None,
             CustomerAction::ChangeEmail { kept, revoked_index, staff_email_index } => {
                 if let Some(email) = self.new_email.take() {
                     self.staff_email_index = staff_email_index;
                     self.revoked_index = revoked_index.or(self.revoked_index);
                     self.keep_guest(kept);
                     let code = Some(Registration::Registered.code(&email));
-                    self = Self { email: Some(email), code, email_verified: true, ..self.signed_out() };
+                    self.set_email(&email);
+                    self = Self { code, email_verified: true, ..self.signed_out() };
                 }
             }
             CustomerAction::SetEmail { .. } if self.is_adopted() => {
@@ -765,7 +773,8 @@ impl DocumentBody for Customer {
                 let registration = self.registration.unwrap_or(Registration::Registered);
                 self.keep_guest(kept);
                 (self.registration, self.code) = (Some(registration), Some(registration.code(&email)));
-                (self.email, self.new_email, self.email_verified) = (Some(email_key(&email)), None, false);
+                self.set_email(&email);
+                (self.new_email, self.email_verified) = (None, false);
                 if self.is_guest() {
                     return Ok((self.signed_out(), "changed"));
                 }
@@ -779,13 +788,15 @@ impl DocumentBody for Customer {
                 return Err(CodedRefusal::limit("the number of identities", IDENTITIES_MAX));
             }
             CustomerAction::Link { count, phone } => {
-                self.phone = phone.unwrap_or(self.phone);
+                if let Some(phone) = phone {
+                    self.set_phone(phone);
+                }
                 (self.registration, self.identities) = (Some(Registration::Registered), count);
             }
             CustomerAction::Unlink { count } => self = Self { identities: count, ..self.signed_out() },
             CustomerAction::Manage { level: Some(level), .. } if self.is_guest() && !level.is_empty() => {
                 let detail = "a guest cannot have a level, because anybody can enter the e-mail address";
-                return Err(CodedRefusal::new(RefusalCode::InvalidTransition, detail, &json!({})));
+                return Err(self.refusal_as_guest(detail));
             }
             CustomerAction::Manage { tax_exemptions: Some(given), .. } if self.is_guest() && !given.is_empty() => {
                 let detail = "a guest cannot be exempt from tax, because anybody can enter the e-mail address";
@@ -810,12 +821,14 @@ impl DocumentBody for Customer {
                 if let Some(status) = status.filter(|status| *status != self.status) {
                     self = Self { status, ..self.signed_out() };
                 }
+                if let Some(phone) = phone {
+                    self.set_phone(phone);
+                }
                 self.accepts_marketing = accepts_marketing.or(self.accepts_marketing);
                 self.accepts_sms_marketing = accepts_sms_marketing.or(self.accepts_sms_marketing);
                 self.tags = tags.unwrap_or(self.tags);
                 self.note = note.unwrap_or(self.note);
                 self.name = name.or(self.name);
-                self.phone = phone.unwrap_or(self.phone);
             }
             CustomerAction::SaveAddress { id, address, is_default } => {
                 let at = self.save_address(id.as_deref(), *address)?;
@@ -844,49 +857,4 @@ impl DocumentBody for Customer {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn quoting_makes_no_other_mailbox() {
-        for email in [r#""leak"@gmail.com"#, r#""l\eak"@gmail.com"#, r#""l.eak\+1"@googlemail.com"#] {
-            assert_eq!(Customer::mailbox(email), "leak@gmail.com", "{email}");
-        }
-        assert_eq!(Customer::mailbox(r#""l.eak"@example.com"#), "l.eak@example.com");
-    }
-
-    #[test]
-    fn a_change_of_level_or_status_has_the_form_of_release_0_7() {
-        let released = r#"{"manage":{"level":"GOLD","status":null}}"#;
-        let action: CustomerAction = serde_json::from_str(released).unwrap();
-        assert_eq!(serde_json::to_string(&action).unwrap(), released);
-    }
-
-    #[test]
-    fn the_guests_of_the_latest_addresses_are_kept_once_each() {
-        let guest = |id, ms| FormerGuest { account_id: AccountId(Uid(id)), last_order_at: Timestamp::clamped(ms) };
-        let mut customer = Customer::with_email(AccountId(Uid(1)), "ada@example.com", "", Some("own".into()));
-        for kept in [Some(guest(2, 1)), Some(guest(3, 2)), Some(guest(4, 3)), Some(guest(4, 4)), None] {
-            customer.new_email = Some("ada@example.org".into());
-            let change = CustomerAction::ChangeEmail { kept, revoked_index: None, staff_email_index: None };
-            customer = customer.perform(change).unwrap().0;
-        }
-        assert_eq!(customer.former_guests, [guest(4, 4), guest(3, 2), guest(2, 1)]);
-    }
-
-    #[test]
-    fn a_reset_by_staff_lasts_until_the_next_reset() {
-        let by = |by: &str| Some(PasswordReset { by: by.into(), at: Timestamp::clamped(0) });
-        let reset = |by_staff| CustomerAction::ResetPassword { password_hash: "a".into(), by_staff };
-        let mut customer = Customer::with_email(AccountId(Uid(1)), "ada@example.com", "", Some("own".into()));
-        for (action, expected) in [
-            (reset(by("stf_1")), by("stf_1")),
-            (CustomerAction::SetPassword { password_hash: "b".into() }, by("stf_1")),
-            (reset(by("stf_2")), by("stf_2")),
-            (reset(None), None),
-        ] {
-            customer = customer.perform(action).unwrap().0;
-            assert_eq!(customer.password_reset, expected);
-        }
-    }
-}
+mod tests;

@@ -5,6 +5,7 @@ mod customer;
 mod exception_consent;
 mod identity;
 mod levels;
+mod marketing_consent;
 mod moved_customer;
 mod past_order;
 mod past_order_lists;

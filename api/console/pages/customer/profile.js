@@ -197,6 +197,8 @@ function EditCustomer({ customer, onClose }) {
         .filter(Boolean);
     if (Object.keys(changes).length) await send('PATCH', `/customers/${customer.id}`, changes);
     if (email !== undefined) await send('POST', `/customers/${customer.id}/email`, { email });
+    if (email !== undefined && changes.accepts_marketing)
+      await send('PATCH', `/customers/${customer.id}`, { accepts_marketing: true });
   };
   return html`
     <${FormDialog} title=${t('Edit customer')} required=${['name']} ...${{ initial, write, onClose }}>
@@ -222,7 +224,10 @@ function EditCustomer({ customer, onClose }) {
           ${customer.registration === 'GUEST' && html`<${Recipients} customer=${customer} />`}
         `}
         <${Check} ...${field('accepts_marketing', t('Marketing by e-mail'))} />
-        <${Check} ...${field('accepts_sms_marketing', t('Marketing by SMS'))} />
+        <${Check}
+          ...${field('accepts_sms_marketing', t('Marketing by SMS'))}
+          help=${t('A consent ends when its e-mail address or phone number is replaced.')}
+        />
         <${Text} ...${field('tags', t('Tags'))} help=${t('Separate them with commas.')} />
         ${initial.note && html`<${Text} ...${field('note', t('Note'))} lines=${3} />`}
       `}

@@ -226,6 +226,8 @@ async fn a_link_stops_the_address_that_it_was_sent_to_after_the_customer_has_got
     let url = text(&shop.export("").await[0]["unsubscribe_url"]);
     let path = format!("/api/v2/customers/{}/email", text(&shop.list("customers").await[0]["id"]));
     shop.bench.write(post(&path, json!({"email": "new@example.com"}))).await.expect(200);
+    assert_eq!(shop.export("").await, json!([]), "the new address has not agreed");
+    shop.bench.write(change(path.trim_end_matches("/email"), json!({"accepts_marketing": true}))).await.expect(200);
 
     shop.bench.send(one_click(&format!("{url}x"))).await.problem(410, "LINK_EXPIRED");
     shop.bench.send(one_click(&url)).await.expect(202);
@@ -324,4 +326,37 @@ async fn an_unverified_tick_does_not_become_consent_in_another_shop() {
     let file = old.bench.send(get("/api/v2/exports/customers")).await.body.to_vec();
     assert_eq!(counts(&new.bench.import("", file).await), [1, 0, 0, 0]);
     assert_eq!(new.export("").await, json!([]));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_consent_to_sms_ends_with_its_number_and_no_import_restores_it() {
+    let shop = MailingShop::start().await;
+    let (ada, id) = Shopper::customer(&shop.bench, ADA).await;
+    let by_staff = format!("/api/v2/customers/{id}");
+    let consent = async || shop.bench.send(get(&by_staff)).await.expect(200)["accepts_sms_marketing"].take();
+
+    for (path, token) in [(by_staff.as_str(), SHOP_KEY), ("/api/v2/me/profile", ada.token.as_str())] {
+        for (at, (body, expected)) in [
+            (json!({"phone": "13800138000", "accepts_sms_marketing": true}), json!(true)),
+            (json!({"phone": "+86 138 0013 8000"}), json!(true)),
+            (json!({"phone": "13900139000", "accepts_sms_marketing": true}), json!(true)),
+            (json!({"phone": "13700137000"}), Value::Null),
+        ]
+        .into_iter()
+        .enumerate()
+        {
+            let request = with(change(path, body), token).key(&format!("number-{at}"));
+            shop.bench.send(request.clone()).await.expect(200);
+            shop.bench.send(request).await.expect(200);
+            assert_eq!(consent().await, expected, "{path} {at}");
+        }
+    }
+
+    shop.verify(&ada).await;
+    let file = "First Name,Email,Phone,Accepts SMS Marketing\nAda,ada@example.com,13800138000,yes\n";
+    shop.bench.import("", file).await;
+    assert_eq!(consent().await, true);
+    ada.send(change("/api/v2/me/profile", json!({"phone": "13700137000"}))).await.expect(200);
+    shop.bench.import("", file).await;
+    assert_eq!(consent().await, Value::Null);
 }

@@ -109,6 +109,7 @@ async fn scripts_reach_only_the_catalogue_and_only_while_the_console_is_elsewher
         let policy = got.header("content-security-policy").unwrap();
         assert_eq!([html.contains(&file), policy.contains("wss://*.chat.example")], [has_scripts; 2], "{path}");
         assert_eq!(html.contains("&lt;/script&gt;"), has_scripts, "{path}");
+        assert_eq!(html.contains("wss://*.chat.example"), has_scripts, "a consent names the hosts: {path}");
     }
     let preview = bench.send(post("/api/v2/config/look/preview", json!({}))).await.expect(200);
     assert!(!text(&preview["html"]).contains("data-scripts"));

@@ -82,7 +82,9 @@ async fn a_patch_of_one_field_keeps_all_others() {
             written.entry(patched.clone()).or_default();
             for (pointer, before) in &mut written {
                 let now = after.pointer(pointer).cloned().unwrap_or_default();
-                if body.pointer(pointer).is_none() && now != *before {
+                // A consent ends with the number for which it was given.
+                let ends_consent = (patched.as_str(), pointer.as_str()) == ("/phone", "/accepts_sms_marketing");
+                if body.pointer(pointer).is_none() && now != *before && !ends_consent {
                     faults.insert(format!("{} {patched} changes {pointer} from {before} to {now}", endpoint.path));
                 }
                 *before = now;

@@ -75,7 +75,7 @@ pub fn loader(visit: &Visit, rows: &StoreRows) -> ApiResult<Option<Markup>> {
         let file = script.source.as_deref().map(|source| format!("{SCRIPTS_PATH}{id}.js?{}", version(source)));
         json!({
             "service": script.service, "site_id": script.site_id, "name": script.name, "purpose": script.purpose,
-            "url": script.url, "file": file,
+            "url": script.url, "hosts": script.hosts, "file": file,
         })
     }));
     let pages = Vec::from_iter(rows.view().legal_pages()?.iter().map(|page| {

@@ -1,8 +1,8 @@
 //! `/me/profile`: the data of the customer who has signed in.
 
-use agora_actors::ReadView;
+use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
-    access::{auth::Access, mail_links::sends_mail, person::session_ended},
+    access::{auth::Access, identity, mail_links::sends_mail, person::session_ended},
     documents::FieldChanges,
     endpoint::{Call, Endpoint, JsonBody, written_document},
     request::{check::Check, headers::Reading, inputs::Omittable},
@@ -160,7 +160,8 @@ async fn patch(call: Call, JsonBody(given): JsonBody<ProfilePatch>) -> ApiResult
     let (mut check, mut changes) = (Check::default(), FieldChanges::default());
     changes.read(&mut check, "", "name", given.name);
     let rules = call.api.shop.rules()?;
-    changes.set("phone", given.phone.0.map(|phone| check_phone(&mut check, &rules, &phone)));
+    let phone = given.phone.0.map(|phone| check_phone(&mut check, &rules, &phone));
+    changes.set("phone", phone.as_ref());
     if let Some(language) = given.language.0 {
         check.language(format_args!("/language"), "WRONG_TYPE", language.tag(), &known);
     }
@@ -170,10 +171,21 @@ async fn patch(call: Call, JsonBody(given): JsonBody<ProfilePatch>) -> ApiResult
     let fields = given.fields.0.unwrap_or_default();
     changes.set("fields", fields.patch());
     let changes = changes.not_empty(&mut check, "");
-    let changes = check.done(changes)?;
+    let mut changes = check.done(changes)?;
     customer_fields::check_change(&call, Some(call.caller.person()?), &fields).await?;
+
+    let id = call.caller.person()?;
+    // A retry finds the new number, so the fingerprint has only what the client has sent.
+    let key = call.key(&DocumentRequest::patch::<Customer>(id, &changes).into())?;
+    if let Some(phone) = phone.filter(|_| given.accepts_sms_marketing.0.is_none()) {
+        let present = identity::read(&call.api, Consistency::Linearizable, None).await?;
+        if own_customer(&call, &present)?.loses_sms_consent_with(&phone) {
+            changes.reset("accepts_sms_marketing");
+        }
+    }
+
     let view = call.api.shop.read_local()?;
-    let written = call.write(DocumentRequest::patch::<Customer>(call.caller.person()?, &changes)).await?;
+    let written = call.write_under(key, DocumentRequest::patch::<Customer>(id, &changes)).await?;
     let mut body = ProfileView::new(&call, &view, written_document(&written)?.read()?)?;
     if let Some(accepts) = given.accepts_marketing.0 {
         let has_resumed = follow_choice(&call, body.id.0, &written).await?;
