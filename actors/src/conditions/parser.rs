@@ -255,8 +255,11 @@ impl<'a> ExpressionChecker<'a> {
             VariableSource::Currency | VariableSource::Level | VariableSource::Shipping => *text = code,
             VariableSource::Title => *text = text.to_lowercase(),
             _ if !is_whole || text.is_empty() => {}
-            VariableSource::Country if is_country(&code) => *text = iso_code(&code).to_owned(),
-            VariableSource::Country => wanted("a code such as 'GB'")?,
+            VariableSource::BillingCountry if code.is_empty() => {}
+            VariableSource::Country | VariableSource::BillingCountry if is_country(&code) => {
+                *text = iso_code(&code).to_owned();
+            }
+            VariableSource::Country | VariableSource::BillingCountry => wanted("a code such as 'GB'")?,
             VariableSource::Region if country_of_region(&code).is_some_and(|of| !has_region_list(of)) => {
                 return self
                     .keyed_fault(constant.at, "buyers choose no region in this country: use address.postal_code");

@@ -137,3 +137,33 @@ fn random_expressions_are_rejected_or_fail_only_by_arithmetic() {
     }
     assert!(accepted > 3_000, "only {accepted} were valid");
 }
+
+/// A new kind of data in orders needs a variable, or a place among those that decide nothing for a merchant.
+#[test]
+fn every_part_of_an_order_has_a_variable_or_is_bookkeeping() {
+    const READ: &str = "Bill:cart.promotions Holdings:order.is_backordered Address:address.phone \
+        PaymentMethod:order.payment_method Receipt:order.is_paid Tags:order.tags Refund:order.refunded_minor \
+        Parcel:order.was_shipped ParcelDelivered:order.status Case:order.has_open_case Replaces:order.is_replacement \
+        Reversal:order.is_disputed TestPayment:order.is_test Visitor:order.is_by_buyer Agents:order.has_agent \
+        Restock:order.is_restock Manual:order.is_manual AddsTo:order.is_addition Tax:order.billing_country \
+        GiftCardLines:line.is_gift_card PaidByCard:order.paid_by_gift_cards_minor Bundles:line.sku_id";
+    // Each of `Fields` has the variable of its definition.
+    const BOOKKEEPING: &str = "Fields ShippingDetails Pictures Growth Overtimes DepositForfeited Replaced StaffNote \
+        AttemptOpened AttemptEnded ReceiptSource RefundRequested RefundRejected PaidOut Allocation Withdrawn Reduction \
+        PartialReceipt Postponed KeptDeposit InTransit RevivalEnded PromotionTerms TransferGrace RefundUndone FeeParts \
+        KeptTerms Reconfirmed Addition Unsold DeliveryDays TaxCorrection Rates";
+
+    let variables = condition_variables(&OwnFields::default());
+    let mut known = Vec::from_iter(BOOKKEEPING.split(' '));
+    for (part, name) in READ.split(' ').filter_map(|pair| pair.split_once(':')) {
+        assert!(variables.iter().any(|variable| variable.name == name), "{name}");
+        known.push(part);
+    }
+
+    let (_, declared) = include_str!("../../domain/src/order/parts.rs").split_once("pub enum Part {").unwrap();
+    let lines = declared.lines().take_while(|line| *line != "}").map(str::trim);
+    for line in lines.filter(|line| line.starts_with(char::is_uppercase)) {
+        let part = line.split(['(', ' ', ',']).next().unwrap();
+        assert!(known.contains(&part), "conditions cannot read Part::{part}");
+    }
+}

@@ -2,6 +2,7 @@
 
 use agora_domain::{
     OrderStatus,
+    document::{GUARDS_LEVEL, TERMS_LEVEL},
     fields::{FieldOwner, FieldType, OwnField, OwnFields},
     order::PaymentMethod,
 };
@@ -107,6 +108,31 @@ pub(crate) enum VariableSource {
     AwaitsShipment,
     Payment,
     OrderTags,
+    ShippingFee,
+    Tax,
+    Promotions,
+    IsPresale,
+    IsGiftCard,
+    Recipient,
+    Company,
+    District,
+    Phone,
+    Note,
+    IsByBuyer,
+    IsManual,
+    IsAddition,
+    IsReplacement,
+    IsRestock,
+    HasAgent,
+    IsTest,
+    IsDisputed,
+    IsBackordered,
+    WasShipped,
+    HasOpenCase,
+    PaidByCards,
+    Refunded,
+    BillingCountry,
+    HasVatId,
     Field(FieldOwner),
 }
 
@@ -118,6 +144,8 @@ pub struct ConditionVariable {
     pub description: String,
     /// Its values, if they are a fixed set.
     pub choices: Vec<String>,
+    /// The feature level from which every node can evaluate it.
+    pub level: u32,
     pub(crate) source: VariableSource,
     /// Empty unless it is an own field.
     pub(crate) key: String,
@@ -126,8 +154,10 @@ pub struct ConditionVariable {
     pub(super) is_date: bool,
 }
 
+type BuiltInVariable = (&'static str, VariableSource, DatumType, VariableGroup, &'static str);
+
 #[rustfmt::skip]
-const BUILT_IN: &[(&str, VariableSource, DatumType, VariableGroup, &str)] = {
+const BUILT_IN: &[BuiltInVariable] = {
     use {DatumType::*, VariableGroup::*, VariableSource as Of};
     &[
         ("cart.subtotal_minor", Of::Subtotal, Integer, Cart, "The items before promotions, without gifts."),
@@ -168,9 +198,43 @@ const BUILT_IN: &[(&str, VariableSource, DatumType, VariableGroup, &str)] = {
     ]
 };
 
+#[rustfmt::skip]
+const FROM_GUARDS_LEVEL: &[BuiltInVariable] = {
+    use {DatumType::*, VariableGroup::*, VariableSource as Of};
+    &[
+        ("cart.shipping_minor", Of::ShippingFee, Integer, Bill, "The shipping fee after discounts, with its tax."),
+        ("cart.tax_minor", Of::Tax, Integer, Bill, "The tax of items and shipping."),
+        ("cart.promotions", Of::Promotions, List, Bill, "The codes of the applied promotions, also those of coupons."),
+        ("cart.is_presale", Of::IsPresale, Boolean, Bill, "Whether it is paid as a deposit and a balance."),
+        ("line.is_gift_card", Of::IsGiftCard, Boolean, Line, "Whether it sells a gift card."),
+        ("address.name", Of::Recipient, Text, Street, "The recipient, as the buyer has typed it."),
+        ("address.company", Of::Company, Text, Street, "As the buyer has typed it."),
+        ("address.district", Of::District, Text, Street, "As the buyer has typed it."),
+        ("address.phone", Of::Phone, Text, Street, "The recipient's telephone number."),
+        ("order.note", Of::Note, Text, Order, "The buyer's note."),
+        ("order.is_by_buyer", Of::IsByBuyer, Boolean, Order, "Whether a customer or a guest has placed it."),
+        ("order.is_manual", Of::IsManual, Boolean, Order, "Whether staff have placed it on their own terms."),
+        ("order.is_addition", Of::IsAddition, Boolean, Order, "Whether it joins the parcel of another order."),
+        ("order.is_replacement", Of::IsReplacement, Boolean, Order, "Whether an exchange has created it."),
+        ("order.is_restock", Of::IsRestock, Boolean, Order, "Whether it fills an agent's stock."),
+        ("order.has_agent", Of::HasAgent, Boolean, Order, "Whether an agent earns from it."),
+        ("order.is_test", Of::IsTest, Boolean, Order, "Whether test money has paid it."),
+        ("order.is_disputed", Of::IsDisputed, Boolean, Order, "Whether a dispute of its payment is open."),
+        ("order.is_backordered", Of::IsBackordered, Boolean, Order, "Whether it waits for units without stock."),
+        ("order.was_shipped", Of::WasShipped, Boolean, Order, "Whether any goods have left."),
+        ("order.has_open_case", Of::HasOpenCase, Boolean, Order, "Whether an after-sales case is open."),
+        ("order.paid_by_gift_cards_minor", Of::PaidByCards, Integer, Order, "The amount that gift cards have paid."),
+        ("order.refunded_minor", Of::Refunded, Integer, Order, "The amount of its refunds."),
+        ("order.billing_country", Of::BillingCountry, Text, Order, "Empty without a billing address or a tax policy."),
+        ("order.has_vat_id", Of::HasVatId, Boolean, Order, "Whether its tax rests on a verified VAT id."),
+    ]
+};
+
 /// Includes archived fields, which stored expressions may name.
 pub fn condition_variables(fields: &OwnFields) -> Vec<ConditionVariable> {
-    let built_in = BUILT_IN.iter().map(|&(name, source, kind, group, description)| ConditionVariable {
+    let first = BUILT_IN.iter().map(|variable| (variable, TERMS_LEVEL));
+    let all = first.chain(FROM_GUARDS_LEVEL.iter().map(|variable| (variable, GUARDS_LEVEL)));
+    let built_in = all.map(|(&(name, source, kind, group, description), level)| ConditionVariable {
         name: name.to_owned(),
         kind,
         group,
@@ -180,6 +244,7 @@ pub fn condition_variables(fields: &OwnFields) -> Vec<ConditionVariable> {
             VariableSource::Payment => PaymentMethod::every().map(|method| method.as_str().to_owned()).collect(),
             _ => Vec::new(),
         },
+        level,
         source,
         key: String::new(),
         places: Vec::new(),
@@ -204,6 +269,7 @@ impl ConditionVariable {
     pub fn is_personal(&self) -> bool {
         matches!(self.group, VariableGroup::Customer | VariableGroup::Street | VariableGroup::LineValues)
             || matches!(self.source, VariableSource::Postcode | VariableSource::Field(FieldOwner::Order))
+            || self.source == VariableSource::Note
     }
 
     /// Whether it is read from the catalogue or the customer, and not from the order.
@@ -242,6 +308,7 @@ impl ConditionVariable {
             group,
             description: field.label.clone(),
             choices: field.choices.clone(),
+            level: TERMS_LEVEL,
             source: VariableSource::Field(field.on),
             key: field.key.clone(),
             places: Vec::new(),

@@ -13,6 +13,7 @@ use agora_domain::{
     buyers::Customer,
     country::iso_code,
     fields::{FieldEntry, FieldOwner, FieldValues, values_of},
+    order::PaymentMethod,
     pricing::{Bill, canonical_place, normal_postcode, overseas_code, place_codes, region_by_postcode},
     purchase::{Purchase, TaxedBy},
 };
@@ -68,6 +69,7 @@ pub(super) struct JudgedCart<'a> {
     weight_g: OnceCell<i64>,
     /// The value and the number of its gift cards.
     gift_cards: OnceCell<(i64, i64)>,
+    promotion_codes: OnceCell<Vec<String>>,
 }
 
 impl<'a> JudgedCart<'a> {
@@ -86,6 +88,7 @@ impl<'a> JudgedCart<'a> {
             order: None,
             weight_g: OnceCell::new(),
             gift_cards: OnceCell::new(),
+            promotion_codes: OnceCell::new(),
         }
     }
 
@@ -104,11 +107,21 @@ impl<'a> JudgedCart<'a> {
             order: Some(order),
             weight_g: OnceCell::new(),
             gift_cards: OnceCell::new(),
+            promotion_codes: OnceCell::new(),
         }
     }
 
     fn parcel(&self) -> impl Iterator<Item = &Self> {
         self.packed_with.iter().chain([self])
+    }
+
+    fn bills(&self) -> impl Iterator<Item = &Bill> {
+        self.parcel().filter_map(|part| part.bill)
+    }
+
+    fn promotion_codes(&self) -> &[String] {
+        self.promotion_codes
+            .get_or_init(|| self.bills().flat_map(|bill| &bill.promotions).map(|one| one.code.clone()).collect())
     }
 
     fn discounted_minor(&self) -> i64 {
@@ -319,6 +332,10 @@ impl<'a> Judge<'a> {
                 let method = cart.method.and_then(|id| methods.get(&id));
                 cart.entered(method.map(|method| Datum::text(&method.code)))?
             }
+            Of::ShippingFee => Integer(cart.bills().flat_map(|bill| &bill.shipping).map(|fee| fee.payable_minor).sum()),
+            Of::Tax => Integer(cart.bills().map(Bill::tax_minor).sum()),
+            Of::Promotions => Datum::List(cart.promotion_codes()),
+            Of::IsPresale => Boolean(cart.bills().any(|bill| bill.presale.is_some())),
             Of::Field(FieldOwner::Order) => Datum::of_field(self.values.get(key), *kind),
 
             Of::IsNew => Boolean(self.customer().map_or(is_guest_new, |customer| self.is_new(customer))),
@@ -336,6 +353,10 @@ impl<'a> Judge<'a> {
             Of::Country | Of::Region => cart.entered(to.and_then(|to| place_code(variable, to)).map(Datum::text))?,
             Of::Postcode => cart.entered(to.map(|to| Text(normal_postcode(&to.country, &to.postal_code).into())))?,
             Of::City => cart.entered(to.map(|to| Datum::text(&to.city)))?,
+            Of::District => cart.entered(to.map(|to| Datum::text(&to.district)))?,
+            Of::Recipient => cart.entered(to.map(|to| Datum::text(&to.name)))?,
+            Of::Company => cart.entered(to.map(|to| Datum::text(&to.company)))?,
+            Of::Phone => cart.entered(to.map(|to| Datum::text(&to.phone)))?,
             Of::Street => cart.entered(
                 to.map(|to| Text(format!("{} {} {}", to.line1, to.line2, to.company).trim().to_owned().into())),
             )?,
@@ -344,6 +365,7 @@ impl<'a> Judge<'a> {
                 Integer(cart.sum(|other| if other.sku == line.sold_as { line.per_bundle.into() } else { 0 }))
             }
             Of::Price => Integer(line.price_minor),
+            Of::IsGiftCard => Boolean(self.is_gift_card(line)),
             Of::Field(FieldOwner::Line) => {
                 Datum::of_field(line.entries.iter().find(|entry| entry.key == *key).map(|entry| &entry.value), *kind)
             }
@@ -357,6 +379,28 @@ impl<'a> Judge<'a> {
             Of::AwaitsShipment => Boolean(OrderStatus::TO_SHIP.contains(&order?.status())),
             Of::Payment => Datum::text(order?.payment_method().map_or("", |method| method.as_str())),
             Of::OrderTags => Datum::List(order?.tags()),
+            Of::Note => Datum::text(&order?.note),
+            Of::IsByBuyer => Boolean(order?.is_of_visitor()),
+            Of::IsManual => Boolean(order?.manual_terms().is_some()),
+            Of::IsAddition => Boolean(order?.adds_to().is_some()),
+            Of::IsReplacement => Boolean(order?.replaces().is_some()),
+            Of::IsRestock => Boolean(order?.restock_of().is_some()),
+            Of::HasAgent => Boolean(order?.agents().is_some_and(|all| !all.levels.is_empty() || all.credit.is_some())),
+            Of::IsTest => Boolean(order?.is_test()),
+            Of::IsDisputed => Boolean(order?.blocking_reversal().is_some()),
+            Of::IsBackordered => Boolean(order?.status().holds_stock() && order?.holdings().awaited().next().is_some()),
+            Of::WasShipped => Boolean(order?.was_shipped()),
+            Of::HasOpenCase => Boolean(order?.cases().iter().any(|case| case.is_open)),
+            Of::PaidByCards => {
+                let of_cards = order?.receipts().filter(|(_, paid)| paid.method == PaymentMethod::GiftCard);
+                Integer(of_cards.map(|(_, paid)| paid.amount.minor).sum())
+            }
+            Of::Refunded => Integer(order?.refunded_minor()),
+            Of::BillingCountry => {
+                let billed_in = order?.tax().and_then(|tax| tax.buyer.billed_in.as_ref());
+                Datum::text(billed_in.map_or("", |(country, _)| iso_code(country)))
+            }
+            Of::HasVatId => Boolean(order?.tax().is_some_and(|tax| tax.buyer.vat_country.is_some())),
 
             Of::Date => Text(self.clock()?.date().to_string().into()),
             Of::Weekday => Integer(self.clock()?.weekday().to_monday_one_offset().into()),
@@ -364,10 +408,12 @@ impl<'a> Judge<'a> {
         })
     }
 
+    fn is_gift_card(&self, line: &JudgedLine<'_>) -> bool {
+        self.read(self.supply.handling(line.sku)).is_some_and(|handling| handling.is_gift_card)
+    }
+
     fn gift_cards_in(&self, cart: &JudgedCart<'_>) -> (i64, i64) {
-        let cards = |line: &JudgedLine<'_>| {
-            i64::from(self.read(self.supply.handling(line.sku)).is_some_and(|handling| handling.is_gift_card))
-        };
+        let cards = |line: &JudgedLine<'_>| i64::from(self.is_gift_card(line));
         *cart.gift_cards.get_or_init(|| (cart.sum(|line| cards(line) * line.price_minor), cart.sum(cards)))
     }
 

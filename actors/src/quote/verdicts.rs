@@ -60,8 +60,9 @@ impl<'a> Hearing<'a> {
 
     /// Returns the first SKU that stands against the purchase, unless it did so before and in the same place.
     fn offender(&self, condition: &Expression, place: ConditionPlace) -> Option<SkuId> {
-        use VariableSource::{Country, Discounted, Region, Subtotal, Total, Units, Weight};
-        if self.is_partial && [Subtotal, Units, Weight, Discounted, Total].into_iter().any(|sum| condition.names(sum)) {
+        use VariableSource::{Country, Discounted, Region, ShippingFee, Subtotal, Tax, Total, Units, Weight};
+        let sums = [Subtotal, Units, Weight, Discounted, Total, ShippingFee, Tax];
+        if self.is_partial && sums.into_iter().any(|sum| condition.names(sum)) {
             return None;
         }
 

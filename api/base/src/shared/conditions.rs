@@ -4,6 +4,7 @@ use agora_actors::conditions::{ConditionPlace, ConditionVariable, Expression, co
 use agora_domain::{
     ErrorText,
     check::Check,
+    document::TERMS_LEVEL,
     fields::{FieldOwner, OwnField},
     money::AMOUNT_MINOR_MAX,
     pricing::{CONDITION_CHARS_MAX, RuleStatus},
@@ -42,7 +43,10 @@ pub fn check_condition(
 /// A removed choice must not keep anybody from pausing a rule that names it.
 fn known_variables(reader: &RuleReader<'_>, status: RuleStatus) -> ApiResult<Vec<ConditionVariable>> {
     let fields = reader.rows.own_fields()?;
-    Ok(if status == RuleStatus::Active { condition_variables(&fields) } else { stored_variables(&fields) })
+    let mut known = if status == RuleStatus::Active { condition_variables(&fields) } else { stored_variables(&fields) };
+    // Below the level of conditions, the write itself is refused.
+    known.retain(|variable| variable.level <= reader.rows.state().feature_level.max(TERMS_LEVEL));
+    Ok(known)
 }
 
 /// Checks the condition and the surcharges of an own field.

@@ -761,3 +761,47 @@ async fn a_mistake_names_its_field() {
         check_invalid(&bench.write(post(AUTOMATIONS, definition(event, None, &steps))).await, pointer);
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn conditions_read_what_the_order_stores() {
+    let shop = AutomatedShop::start().await;
+    create(&shop.bench, "/api/v2/promotions", json!({"code": "SPRING", "type": "FIXED", "off_minor": 100})).await;
+    let card = shop.bench.write(post("/api/v2/gift-cards", json!({"amount": money(300)}))).await.expect(201);
+
+    let to = merge([address(), json!({"company": "Acme", "district": "西湖区", "phone": "13800138000"})]);
+    let order = shop.place(2, json!({"note": "Ring twice", "address": to})).await;
+    shop.try_step(&order, "gift-cards", json!({"code": card["code"]})).await.expect(200);
+    shop.step(&order, "pay").await;
+    shop.step(&order, "ship").await;
+    let refund = json!({"order_no": order["order_no"], "amount": money(200)});
+    shop.bench.write(post("/api/v2/refunds", refund)).await.expect(201);
+
+    let (_, reversals) = shop.paid_online(1).await;
+    shop.dispute(&reversals, "OPEN").await;
+
+    for (condition, matched) in [
+        ("'spring' in cart.promotions", 2),
+        ("cart.shipping_minor + cart.tax_minor == 0 and not cart.is_presale and not line.is_gift_card", 2),
+        ("address.name == 'Ada' and address.company == 'Acme' and address.district == '西湖区'", 1),
+        ("address.phone is endingwith('8000') and 'ring' in order.note|lower", 1),
+        ("order.paid_by_gift_cards_minor == 300 and order.refunded_minor == 200 and order.was_shipped", 1),
+        ("order.is_disputed and not order.was_shipped", 1),
+        ("order.is_by_buyer or order.is_manual or order.is_addition or order.is_replacement or order.is_restock", 0),
+        ("order.has_agent or order.has_open_case or order.is_backordered or order.has_vat_id", 0),
+        ("order.billing_country == 'de'", 0),
+    ] {
+        let trial = post("/api/v2/conditions/try", json!({"place": "AUTOMATION", "condition": condition}));
+        let result = shop.bench.send(trial).await.expect(200);
+        assert_eq!([&result["matched"], &result["failures"]], [matched, 0], "{condition}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_new_variable_waits_for_the_end_of_the_upgrade() {
+    let bench = Bench::at_level(agora_domain::document::TERMS_LEVEL).await;
+    let noted = || post(AUTOMATIONS, definition("paid", Some("order.note != ''"), &[tag("read")]));
+    check_invalid(&bench.write(noted()).await, "/condition");
+
+    bench.state.shop.cluster().finish_upgrade().await.unwrap();
+    bench.write(noted()).await.expect(201);
+}
