@@ -17,6 +17,7 @@ test('a review goes from the page of an order through the moderation to the page
   await page.waitForURL(/\/o\//);
   const orderPage = page.url();
   await api('POST', `${orderPath()}/ship`, {});
+  await api('POST', `${orderPath()}/confirm-payment`, { provider: 'cash_on_delivery' });
 
   // PrestaShop/PrestaShop#32096: the form had no stars.
   await page.getByRole('radio', { name: '4 stars' }).check();

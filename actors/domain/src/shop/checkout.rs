@@ -8,7 +8,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     content::ConsentMode,
-    document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction, PAYMENTS_LEVEL, SELLING_LEVEL, TERMS_LEVEL},
+    document::{
+        AUDIT_LEVEL, DocumentBody, DocumentKind, GUARDS_LEVEL, NoAction, PAYMENTS_LEVEL, SELLING_LEVEL, TERMS_LEVEL,
+    },
     order::{Overtimes, PaymentMethod},
     people::{AuditTopic, Permission},
     time::TimeSpan,
@@ -95,6 +97,10 @@ pub struct CheckoutSettings {
     /// unverified customer who has paid.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub unproven_profiles_removed: bool,
+    /// Whether a review needs an order that is paid or delivered, and all spellings of a mailbox have
+    /// one review of a product.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub reviewers_limited: bool,
     /// The countries to which visitors can order, in ISO 3166-1. Without any, they can order to
     /// all.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -131,6 +137,7 @@ impl Default for CheckoutSettings {
             free_skus_blocked: false,
             paused_shipping_blocked: false,
             unproven_profiles_removed: false,
+            reviewers_limited: false,
             countries: Vec::new(),
             consent: None,
         }
@@ -188,6 +195,7 @@ impl DocumentBody for CheckoutSettings {
             ("free_skus_blocked", AUDIT_LEVEL),
             ("paused_shipping_blocked", AUDIT_LEVEL),
             ("unproven_profiles_removed", TERMS_LEVEL),
+            ("reviewers_limited", GUARDS_LEVEL),
             ("countries", AUDIT_LEVEL),
             ("consent", AUDIT_LEVEL),
         ],

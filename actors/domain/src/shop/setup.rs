@@ -216,6 +216,7 @@ pub static PROTECTED: &[ProtectedSettings] = &[
         ("free_skus_blocked", Flag(true)),
         ("paused_shipping_blocked", Flag(true)),
         ("unproven_profiles_removed", Flag(true)),
+        ("reviewers_limited", Flag(true)),
     ]),
     ProtectedSettings::of::<TradeSettings>(&[("full_discounts", Flag(true)), ("release_claimed_coupons", Flag(true))]),
     ProtectedSettings::of::<StockSettings>(&[
@@ -242,6 +243,7 @@ pub static PROTECTED: &[ProtectedSettings] = &[
         ("return_window", Text("14d")),
         ("support_daily_limit_minor", Times(4, "support_limit_minor")),
         ("private_photos", Flag(true)),
+        ("shortfalls_held", Flag(true)),
     ]),
     ProtectedSettings::of::<SignInSettings>(&[("sms_abuse_limited", Flag(true))]),
 ];

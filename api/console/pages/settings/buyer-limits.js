@@ -98,6 +98,7 @@ export const BuyerLimits = ({ input }) => html`
           help: t('Has no effect while free orders are allowed under Pricing.'),
         })}
         ${input('paused_shipping_blocked', t('No orders while all shipping is paused'))}
+        ${input('reviewers_limited', t('Reviews only after payment or delivery, one for each mailbox'))}
         ${input('unproven_profiles_removed', t('Password resets remove unconfirmed details'), {
           help: t(
             'Unless the buyer recognises them. A stranger may have saved a delivery address. The storefront always asks; this is for other front ends.',

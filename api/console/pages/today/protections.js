@@ -32,6 +32,7 @@ const labels = () => ({
   free_skus_blocked: t('Items priced at 0 are only gifts'),
   paused_shipping_blocked: t('No orders while all shipping is paused'),
   unproven_profiles_removed: t('Password resets remove unconfirmed details'),
+  reviewers_limited: t('Reviews only after payment or delivery, one for each mailbox'),
   full_discounts: t('Coupons can cover the whole order'),
   release_claimed_coupons: t('Unpaid orders use up no codes'),
   requests_need_confirmation: t('Back-in-stock requests need a confirmation'),

@@ -259,6 +259,27 @@ async fn a_buyer_has_one_review_of_a_product_and_simultaneous_buyers_all_count()
     shop.review(&again, json!({})).await.problem(409, "INVALID_TRANSITION");
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_new_shop_takes_one_review_from_a_mailbox_that_has_paid() {
+    let shop = ReviewedShop::start().await;
+    let first = shop.shipped("ada+0").await;
+    let others = [shop.shipped("ada+1").await, shop.shipped("ada").await];
+    let stranger = shop.shipped("bo").await;
+    shop.bench.set_up().await;
+
+    shop.review(&first, json!({})).await.problem(409, "INVALID_TRANSITION");
+    for bought in others.iter().chain([&first, &stranger]) {
+        let cash = json!({"provider": "cash_on_delivery"});
+        shop.bench.write(post(&format!("/api/v2/orders/{}/confirm-payment", bought.no), cash)).await.expect(200);
+    }
+    shop.review(&first, json!({})).await.expect(201);
+    shop.review(&stranger, json!({})).await.expect(201);
+    for bought in &others {
+        assert_eq!(shop.reviewable(bought).await["products"], json!([]));
+        shop.review(bought, json!({})).await.problem(409, "INVALID_TRANSITION");
+    }
+}
+
 /// mozilla/addons-server#1618 and Sunagatov/Iced-Latte#294: a deleted review stayed in the rating, or in that of lists.
 /// woocommerce/woocommerce#27688: a comment by staff reset the count.
 #[tokio::test(flavor = "multi_thread")]

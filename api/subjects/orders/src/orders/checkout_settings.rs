@@ -94,6 +94,7 @@ struct CheckoutPatch {
     free_skus_blocked: Omittable<Option<bool>>,
     paused_shipping_blocked: Omittable<Option<bool>>,
     unproven_profiles_removed: Omittable<Option<bool>>,
+    reviewers_limited: Omittable<Option<bool>>,
     #[schemars(length(max = CODES_MAX), inner(pattern("^[A-Z]{2}$")))]
     countries: Omittable<Option<CountryCodes>>,
     /// Whether visitors accept the terms and the page on returns by a notice or by ticking a box.
