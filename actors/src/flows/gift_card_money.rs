@@ -8,6 +8,7 @@ use agora_domain::{
     json_text::money_object,
     ledger::{LedgerAccount, Leg},
     payments::{GiftCard, GiftCardAction, GiftCardSource},
+    people::Actor,
     time::{DAY_MS, Timestamp},
 };
 use serde_json::json;
@@ -87,16 +88,23 @@ pub(super) async fn settle(
     Ok(())
 }
 
-/// An order that was never paid extends only a card that has expired in the meantime.
+/// An order that was never paid extends only a card that has expired in the meantime. A buyer who ends an
+/// unshipped order gets only the time for which it has lasted, or else any order would renew a card.
 async fn extend_validity(checkout: &Checkout<'_>, id: Uid, order: &Order, decided: &mut Decided) -> FlowResult<()> {
     let card = checkout.view()?.content::<GiftCard>(id)?;
-    let needed_ms = if order.is_paid() { REFUND_VALID_MS } else { 0 };
+    let actor = checkout.requester.actor;
+    let is_left_unpaid = actor == Actor::Timer && !order.is_paid();
+    let is_buyers_doing = (actor.is_buyer() || is_left_unpaid) && !order.was_shipped();
+    let lasted_ms = checkout.now_ms - order.created_ms();
+    let valid_ms = if is_buyers_doing { lasted_ms.min(REFUND_VALID_MS) } else { REFUND_VALID_MS };
+
+    let needed_ms = if order.is_paid() { valid_ms } else { 0 };
     let is_extended = decided.changes.iter().any(|change| matches!(change, Change::Document(one, _) if *one == id));
     if is_extended || !card.is_some_and(|card| card.is_expired(checkout.now_ms + needed_ms)) {
         return Ok(());
     }
 
-    let action = GiftCardAction::Extend(Timestamp::clamped(checkout.now_ms + REFUND_VALID_MS));
+    let action = GiftCardAction::Extend(Timestamp::clamped(checkout.now_ms + valid_ms));
     documents::perform::<GiftCard>(checkout, id, &action, decided).await
 }
 

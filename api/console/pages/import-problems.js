@@ -10,6 +10,7 @@ import { Icon } from '../../browser/components/basic.js';
 import { Card, UnloadedCard } from '../components/page.js';
 
 /** @typedef {import('../../browser/types').ImportIssue} Issue */
+/** @typedef {import('../../browser/types').Import['answers']['decimal']} Decimal The decimal mark of the file. */
 
 /** @returns {Record<string, string>} */
 const causes = () => ({
@@ -71,6 +72,7 @@ const causes = () => ({
     'The shop has renamed or removed this price list since the export. To create it again, remove the column “SKU id”.',
   ),
   LIST_PAUSED: t('Columns with its terms are missing, so a new price list is paused. Check it before you activate it.'),
+  MAIL_UNAVAILABLE: t('The new code can’t be sent. Set up e-mail before you import this file.'),
   MERGED_NUMBER: t('A number in merged cells counts in full for each of their rows.'),
   MISSING_CURRENCY: t('The price has no currency. Choose one for the import.'),
   MISSING_PRICE: t('The variant has no price.'),
@@ -148,10 +150,11 @@ const causes = () => ({
   ZERO_PRICE: t('The SKU becomes free of charge. Leave the cell empty to keep its price.'),
 });
 
-/** @param {Issue} issue */
-function cause({ code, cause, value, message }) {
-  if (code === 'INVALID_AMOUNT' && /\d[.,]\d/.test(value) && message.includes('with a decimal')) {
-    return t('The prices of this file are written like {example}.', { example: message.includes('comma') ? '9,90' : '9.90' });
+/** @param {Issue} issue @param {Decimal} decimal */
+function cause({ code, cause, value }, decimal) {
+  const otherMark = decimal === 'comma' ? /\d\.\d/ : /\d,\d/;
+  if (code === 'INVALID_AMOUNT' && otherMark.test(value)) {
+    return t('The prices of this file are written like {example}.', { example: decimal === 'comma' ? '9,90' : '9.90' });
   }
   if (cause === 'LEADING_ZEROS') {
     return t('There is no such SKU, but there is {code}, without the leading zeros.', { code: value.replace(/^0+/, '') });
@@ -197,6 +200,7 @@ const WITH_EFFECT = [
   'FURTHER_PARCEL',
   'GIFT_CARD',
   'INVALID_SALE_PRICE',
+  'MAIL_UNAVAILABLE',
   'NULL_CELL',
   'OLDER_STATUS',
   'ORDER_CONTINUED',
@@ -233,8 +237,8 @@ function locate(row, starts) {
   return start ? { row: row - start.row + 1, table: start.value } : { row, table: starts.length ? t('First table') : '' };
 }
 
-/** Only the English message has the compared values, so it stays within reach. @param {{ of: Issue, starts: Issue[] }} props */
-function Words({ of, starts }) {
+/** Only the English message has the compared values, so it stays within reach. @param {{ of: Issue, starts: Issue[], decimal: Decimal }} props */
+function Words({ of, starts, decimal }) {
   const message = of.message.replace(/\brow (\d+)/g, (words, counted) => {
     const { row, table } = locate(Number(counted), starts);
     return table ? `row ${row} (${table})` : words;
@@ -245,7 +249,7 @@ function Words({ of, starts }) {
   return html`
     <span class=${`line wrap ${of.severity === 'error' ? 'bad' : 'warn'}`}>
       <${Icon} name=${of.severity === 'error' ? 'circle-x' : 'triangle-alert'} size="s" />
-      <span>${hasMessage && !isTranslated ? message : sentences(cause(of), effect(of))}</span>
+      <span>${hasMessage && !isTranslated ? message : sentences(cause(of, decimal), effect(of))}</span>
     </span>
     ${hasMessage && isTranslated && html`
       <details class="tiny dim">
@@ -286,8 +290,8 @@ function groupsOf(issues) {
   return [...groups];
 }
 
-/** Problems of one kind. @param {{ issues: Issue[], starts: Issue[] }} props */
-function IssueRows({ issues, starts }) {
+/** Problems of one kind. @param {{ issues: Issue[], starts: Issue[], decimal: Decimal }} props */
+function IssueRows({ issues, starts, decimal }) {
   const [isOpen, setOpen] = useState(false);
   const isLong = issues.length > UNFOLDED_MAX;
   return (isLong && !isOpen ? issues.slice(0, 1) : issues).map((issue, n) => html`
@@ -302,7 +306,7 @@ function IssueRows({ issues, starts }) {
         ${issue.value}
       </td>
       <td data-phone="state" class="wrap">
-        <${Words} of=${issue} starts=${starts} />
+        <${Words} of=${issue} starts=${starts} decimal=${decimal} />
         ${isLong && n === 0 && html`
           <button type="button" class="btn" data-size="s" aria-expanded=${isOpen} onClick=${() => setOpen(!isOpen)}>
             ${t('{n} more of this kind', { n: issues.length - 1 })}
@@ -314,8 +318,8 @@ function IssueRows({ issues, starts }) {
   `);
 }
 
-/** The first of `count` problems. @param {{ issues: Issue[], count: number, shownMax?: number }} props */
-export function Issues({ issues, count, shownMax = BRIEF_MAX }) {
+/** The first of `count` problems. @param {{ issues: Issue[], count: number, decimal: Decimal, shownMax?: number }} props */
+export function Issues({ issues, count, decimal, shownMax = BRIEF_MAX }) {
   const starts = issues.filter(issue => issue.code === 'SHEET_JOINED').sort((one, other) => one.row - other.row);
   const shown = issues.slice(0, shownMax);
   return html`
@@ -336,7 +340,7 @@ export function Issues({ issues, count, shownMax = BRIEF_MAX }) {
           </thead>
           <tbody>
             ${groupsOf(shown).map(([key, group]) => html`
-              <${IssueRows} key=${key} issues=${group} starts=${starts} />
+              <${IssueRows} key=${key} issues=${group} starts=${starts} decimal=${decimal} />
             `)}
           </tbody>
         </table>
@@ -345,9 +349,9 @@ export function Issues({ issues, count, shownMax = BRIEF_MAX }) {
   `;
 }
 
-/** The problems that an import has stored. @param {{ id: string, count: number, isOpen: boolean }} props */
-export function StoredIssues({ id, count, isOpen }) {
+/** The problems that an import has stored. @param {{ id: string, count: number, decimal: Decimal, isOpen: boolean }} props */
+export function StoredIssues({ id, count, decimal, isOpen }) {
   const { data, error } = useResource(`/imports/${id}/problems`, { limit: BRIEF_MAX }, isOpen ? get : getPages);
   if (!data) return html`<${UnloadedCard} error=${error} />`;
-  return html`<${Issues} issues=${data.data} count=${count} shownMax=${Infinity} />`;
+  return html`<${Issues} issues=${data.data} count=${count} decimal=${decimal} shownMax=${Infinity} />`;
 }

@@ -1,5 +1,6 @@
 //! Promise: a gift card pays its balance once, only with its code, and is worth what was paid for it.
 
+mod fees;
 mod mails;
 mod mixed_orders;
 mod other_subjects;
@@ -406,13 +407,20 @@ async fn an_undo_disables_a_used_card_and_the_corrected_file_reports_its_balance
 async fn cards_that_need_new_codes_are_imported_only_with_e_mail() {
     let shop = CardShop::open().await;
     let file = "Last characters,Balance,Currency,Email\n3333,7.00,CNY,ada@example.com\n";
-    shop.bench.write(imports::start("", file)).await.problem(409, "MAIL_UNAVAILABLE");
+    let warns = async || {
+        let preview = shop.bench.send(imports::preview("", file)).await.expect(200);
+        preview["issues"].as_array().unwrap().iter().any(|issue| issue["code"] == "MAIL_UNAVAILABLE")
+    };
+    assert!(warns().await);
+    let refused = shop.bench.write(imports::start("", file)).await.problem(409, "MAIL_UNAVAILABLE");
+    assert_eq!(refused["details"]["reason"], "GIFT_CODES");
     assert_eq!(shop.bench.books().await, json!({}));
     let with_code = "Gift card code,Balance,Currency,Email\nAAAA-BBBB-1111,5.00,CNY,ada@example.com\n";
     assert_eq!(counts(&shop.bench.import("", with_code).await), [1, 0, 0, 0]);
 
     shop.open_mail().await;
     set_address(&shop.bench).await;
+    assert!(!warns().await);
     assert_eq!(counts(&shop.bench.import("", file).await), [1, 0, 0, 0]);
     assert!(shop.mail(1).await.contains("7.00"));
 }
@@ -572,6 +580,24 @@ async fn money_that_returns_to_a_card_has_time_to_be_spent() {
             "{minor} {hours}"
         );
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_buyer_cannot_renew_a_card_by_an_order_and_its_cancellation() {
+    let shop = CardShop::open().await;
+    let expiry = json!(Time(shop.bench.state.shop.wall_ms() + 3_600_000));
+    let card = shop.post("gift-cards", json!({"amount": money(5_000), "expires_at": expiry})).await.expect(201);
+
+    let guest = Shopper::guest(&shop.bench).await;
+    guest.put(&shop.tea, 1).await;
+    let order = guest.check_out(as_guest()).await.expect(201);
+    let number = text(&order["order_no"]);
+    assert_eq!(shop.redeem(&number, &text(&card["code"])).await.expect(200)["status"], "PAID");
+    let cancel = post(&format!("/api/v2/orders/{number}/cancel"), json!({}));
+    shop.bench.write(with(cancel, &text(&order["order_token"]))).await.expect(200);
+
+    let after = shop.read(&format!("gift-cards/{}", text(&card["id"]))).await;
+    check_fields(&after, json!({"balance": money(5_000), "expires_at": expiry}));
 }
 
 #[tokio::test(flavor = "multi_thread")]

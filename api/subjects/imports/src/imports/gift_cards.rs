@@ -2,6 +2,7 @@
 
 use agora_actors::{ReadView, read::StoredGiftCard};
 use agora_api_base::{
+    access::mail_links::accepts_mail,
     response::problem::ApiResult,
     shared::gift_codes::{code_hash, new_code},
     state::ApiState,
@@ -29,7 +30,12 @@ pub fn plan(api: &ApiState, view: &ReadView, row: &ImportedGiftCard) -> ApiResul
     let mut card = GiftCard::new(GiftCardSource::Imported, row.balance.0);
     card.expires_at = row.expires_at.map(|at| at.0);
     card.note.clone_from(&row.note);
+    let mut warnings = Vec::new();
     if row.email.is_some() {
+        if !accepts_mail(api, view)? {
+            let message = "the card gets a new code by e-mail: first connect an e-mail channel, and set public_url";
+            warnings.push(RowIssue::warning("MAIL_UNAVAILABLE", message));
+        }
         card.email.clone_from(&row.email);
         if !row.last_characters.trim_matches('X').is_empty() {
             card.former_characters = Some(row.last_characters.clone());
@@ -43,7 +49,7 @@ pub fn plan(api: &ApiState, view: &ReadView, row: &ImportedGiftCard) -> ApiResul
         card.import_hash = id_hash;
     }
 
-    Ok((Ok(StepPlan::write(DocumentRequest::create(&card), Done::Created)), Vec::new()))
+    Ok((Ok(StepPlan::write(DocumentRequest::create(&card), Done::Created)), warnings))
 }
 
 fn known_card(
