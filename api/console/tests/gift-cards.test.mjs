@@ -182,6 +182,7 @@ test('a refund counts no gift card among the units that will not be shipped', as
   await page.getByRole('button', { name: 'Refund', exact: true }).click();
   await press('Select all');
   await dialog().getByText('1 unit will not be shipped.').waitFor();
+  await dialog().getByText('The gift cards that this order has sold lose ¥50.00.').waitFor();
 });
 
 test('a card shows the name of the shop, and its last day', async () => {

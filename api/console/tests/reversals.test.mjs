@@ -3,7 +3,7 @@
 import { before, test } from 'node:test';
 import { PHONE, assertAccessible, dialog, open, page, said, signIn, visit } from './browser.mjs';
 import { follow, press, product, see, unique } from './buyer.mjs';
-import { api, signInApi } from './shop.mjs';
+import { api, home, signInApi } from './shop.mjs';
 
 before(signInApi);
 
@@ -90,4 +90,22 @@ test('the chargeback of a dispute that is won after all reads as undone', async 
   await open('/refunds');
   await page.getByRole('row').filter({ hasText: 'Undone' }).first().getByText('¥50.00').click();
   await see('this refund no longer counts');
+});
+
+test('the buyer reads of a chargeback, and staff read why a later refund is smaller', async () => {
+  const { order_no, pay_no } = await paidOrder();
+  await api('POST', `/orders/${order_no}/ship`, { carrier: 'SF Express', tracking_no: unique() });
+  const amount = { amount: 2_000, currency: 'CNY' };
+  await api('POST', `/payments/${pay_no}/reversals`, { provider_ref: 'du_part', status: 'LOST', amount });
+
+  await visit();
+  await signIn();
+  await open(`/orders/${order_no}`);
+  await page.getByRole('button', { name: 'Refund', exact: true }).click();
+  await press('Select all');
+  await dialog().getByText('A lost dispute has already returned money').waitFor();
+
+  const link = new URL((await api('GET', `/orders/${order_no}/link`)).url, home);
+  await page.goto(home + link.pathname + link.hash);
+  await see('Charged back');
 });

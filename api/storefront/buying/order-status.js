@@ -15,6 +15,9 @@ export const hasNoDelivery = order =>
 export const isHeldUp = order =>
   order.parcels?.some((/** @type {any} */ parcel) => !parcel.tracking_no && parcel.tracking.status === 'EXCEPTION');
 
+/** A chargeback whose money has returned to the shop is a refund that the shop owes. @param {{ cause?: string, status?: string }} refund */
+export const isChargeback = ({ cause, status }) => cause === 'CHARGEBACK' && status === 'SUCCEEDED';
+
 /**
  * Returns the status that describes an order to its buyer. One whose items are all refunded keeps its own status
  * while the shop keeps the shipping fee.
@@ -63,6 +66,8 @@ export function statusOf(order) {
     if (texts.CLOSED === arrived) texts.CLOSED = texts.COMPLETED;
   }
   if (order.replaces) texts.PAID = [t('Reserved'), 'info', t('Your replacement is reserved.')];
+  if (order.refunds?.length && order.refunds.every(isChargeback))
+    texts.REFUNDED = [t('Charged back'), '', t('Your bank or payment provider has returned this money to you.')];
   if (isHeldUp(order)) texts.SHIPPED = texts.DELIVERED = [t('Delivery problem'), 'warn', t('We’re sorry, a parcel is delayed.')];
   if (lostLines(order.parcels).length)
     texts.SHIPPED = texts.PARTIALLY_SHIPPED = [t('Lost in transit'), 'bad', t('We’re sorry, a parcel was lost.')];

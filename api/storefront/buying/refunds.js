@@ -6,13 +6,16 @@ import { isToNewCard } from '../../browser/lib/fulfilment.js';
 import { t } from '../../browser/lib/i18n.js';
 import { lineOf } from '../../browser/lib/orders.js';
 import { html } from '../../browser/lib/ui.js';
+import { isChargeback } from './order-status.js';
 import { Notice } from './page.js';
 import { paymentMethod } from './payment.js';
 
 /** @typedef {import('../../browser/types').Refund} Refund */
 
 /** @param {Refund} refund @param {import('../../browser/types').Order} order */
-function subject({ cause, lines, reason, amount, payouts }, order) {
+function subject(refund, order) {
+  const { cause, lines, reason, amount, payouts } = refund;
+  if (isChargeback(refund)) return t('Your bank or payment provider has returned this money to you.');
   if (cause === 'SURPLUS') return t('This money was not due, so it is returned to you.');
   const items = lines.filter(line => line.quantity).map(line => `${line.quantity} × ${lineOf(order, line.line_id)?.name}`);
   const debt = { ...amount, amount: payouts.reduce((sum, one) => sum + (one.debt_minor ?? 0), 0) };
@@ -52,7 +55,7 @@ export const Refunds = ({ of, order }) =>
             <span class="line">
               <small class="faint">${time(refund.created_at)}</small>
               ${refund.status === 'SUCCEEDED' ? html`
-                <${Badge} tone="good">${t('Refunded')}<//>
+                <${Badge} tone="good">${isChargeback(refund) ? t('Charged back') : t('Refunded')}<//>
               ` : html`
                 <${Badge} tone="info">${t('Refund pending')}<//>
               `}

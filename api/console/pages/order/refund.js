@@ -17,7 +17,7 @@ import { useDraft } from '../../components/form.js';
 import { ItemLine } from '../../components/item-line.js';
 import { ActionDialog } from '../../components/overlay.js';
 import { Pairs } from '../../components/page.js';
-import { methodName, RefundFigures } from '../../components/payments.js';
+import { methodName, RefundFigures, useOfOrder } from '../../components/payments.js';
 import { Loading, Reason } from '../../components/state.js';
 import { PersonalisedHint } from './personalised.js';
 
@@ -184,7 +184,14 @@ function Outcome({ of: refund, order }) {
     order.fulfilment_status === 'UNFULFILLED'
       ? unitsOf(goods)
       : goods.reduce((sum, line) => sum + Math.min(line.quantity, lineOf(order, line.line_id)?.unshipped_quantity ?? 0), 0);
+  const ofCards = refund.lines.filter(line => !goods.includes(line));
+  const taken = { ...refund.amount, amount: ofCards.reduce((sum, line) => sum + line.amount.amount, 0) };
+  /** @type {Refund[]} */
+  const earlier = useOfOrder('/refunds', order.reversal_ids && order.order_no) ?? [];
   const notes = [
+    taken.amount > 0 && t('The gift cards that this order has sold lose {amount}.', { amount: money(taken) }),
+    earlier.some(one => one.cause === 'CHARGEBACK' && one.status === 'SUCCEEDED') &&
+      t('A lost dispute has already returned money to the buyer, so less is refunded.'),
     n > 0 && t('{n} unit will not be shipped.|{n} units will not be shipped.', { n }),
     refund.payouts.some(one => isManual(one.provider)) && t('Pay it back, then confirm the refund.'),
     refund.status === 'REQUESTED'

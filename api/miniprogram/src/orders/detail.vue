@@ -164,7 +164,8 @@ const move = (address: Address) =>
       <view v-if="page.data.refunds.length || order.refund_due" class="card stack">
         <view v-for="refund in page.data.refunds" :key="refund.id" class="row">
           <view class="grow">
-            <view>{{ refund.status === 'SUCCEEDED' ? t('Refund complete') : t('Refund in progress') }}</view>
+            <view v-if="refund.status !== 'SUCCEEDED'">{{ t('Refund in progress') }}</view>
+            <view v-else>{{ refund.cause === 'CHARGEBACK' ? t('Charged back') : t('Refund complete') }}</view>
             <view class="small dim">{{ dateTime(refund.created_at) }}</view>
             <view v-if="refund.payouts.some(one => one.debt_minor)" class="small dim">
               {{ t('Part of it was offset against commission that you owed back') }}
