@@ -85,7 +85,7 @@ pub use agent_debts::PaidOutCommission;
 pub use agora_apply::audit::AuditSubject;
 pub use agora_apply::chain_check::ChainReport;
 pub use agora_apply::{
-    archive::{ListSweep, UNAVAILABLE as ARCHIVE_UNAVAILABLE, is_unavailable as is_archive_unavailable},
+    archive::{ListSweep, is_unavailable as is_archive_unavailable},
     trim_plan::TrimLimits,
 };
 pub use audit::{AuditEvent, AuditFilter, AuditRecord, EarlierState};

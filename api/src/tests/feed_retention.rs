@@ -145,7 +145,8 @@ async fn history_reads_the_same_from_the_archive_and_only_history_needs_the_stor
     assert_eq!(read_all().await, before);
 
     store.fail();
-    for path in &history {
+    let since = format!("audit?created_gte={}", text(&shown["created_at"]));
+    for path in history.iter().chain([&since]) {
         bench.send(get(&format!("/api/v2/{path}"))).await.problem(503, "ARCHIVE_UNAVAILABLE");
     }
     assert_eq!(read(&bench, &order).await, shown);

@@ -16,7 +16,7 @@ pub(crate) const ATTESTED_AT: [u8; 2] = [ARCHIVE, 1];
 const SEGMENTS: u8 = 2;
 
 /// The beginning of the text of each error of [`unavailable`].
-pub const UNAVAILABLE: &str = "the archive of the feed is unavailable";
+const UNAVAILABLE: &str = "the archive of the feed is unavailable";
 
 /// Returns an error that does not count as damage of the node's rows.
 pub fn unavailable(reason: impl ToString) -> Error {

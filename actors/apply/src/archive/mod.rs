@@ -20,7 +20,7 @@ pub(crate) use self::{
     change::ArchiveChange,
 };
 pub use self::{
-    catalogue::{ArchiveState, FeedSegment, SegmentStore, UNAVAILABLE, is_unavailable, unavailable},
+    catalogue::{ArchiveState, FeedSegment, SegmentStore, is_unavailable, unavailable},
     sweep::ListSweep,
     tiered::{RowScan, TieredView},
 };

@@ -154,6 +154,11 @@ impl Problem {
         self
     }
 
+    /// Sets `details.reason`, by which programs tell apart the problems that share a code.
+    pub fn because(self: Box<Self>, reason: &str) -> Box<Self> {
+        self.with(Details::Coded(serde_json::json!({"reason": reason})))
+    }
+
     /// Sets the time after which the client should retry.
     pub fn after(mut self: Box<Self>, delay: Duration) -> Box<Self> {
         self.retry_after = Some(delay);
@@ -204,16 +209,13 @@ impl Problem {
         Box::new(problem)
     }
 
-    /// 500 for a read that failed because of the storage, such as a broken disk.
+    /// 500 for a read that failed because of the storage, such as a broken disk. Convert the error of a read of
+    /// the feed with `?` instead, which answers 503 while the archive is unavailable.
     pub fn storage(error: impl std::fmt::Display) -> Box<Self> {
-        Self::of_storage(error.to_string())
+        Self::of_storage(&error)
     }
 
-    fn of_storage(error: String) -> Box<Self> {
-        // Many readers pass on only the text of an error.
-        if error.contains(agora_actors::read::ARCHIVE_UNAVAILABLE) {
-            return Self::new(Code::ArchiveUnavailable, error);
-        }
+    fn of_storage(error: &dyn std::fmt::Display) -> Box<Self> {
         Self::new(Code::Internal, format!("the storage failed: {error}"))
     }
 
@@ -374,6 +376,9 @@ const AFTER_UPGRADE: Duration = Duration::from_secs(30);
 
 impl From<agora_storage::Error> for Box<Problem> {
     fn from(error: agora_storage::Error) -> Self {
+        if agora_actors::read::is_archive_unavailable(&error) {
+            return Problem::new(Code::ArchiveUnavailable, error.to_string());
+        }
         Problem::storage(error)
     }
 }

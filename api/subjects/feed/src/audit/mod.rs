@@ -145,7 +145,7 @@ pub fn indexes(call: &Call, query: &Query<'_>, rows: &ReadView) -> ApiResult<(u6
     let zone = ShopZone::named(settings_in(rows, &call.api.shop)?.time_zone.as_deref());
     let period =
         |name| query.read_given(name, "a date such as 2026-11-20, or a time in RFC 3339", |text| zone.period(text));
-    let before = |time_ms: i64| rows.index_at(time_ms - 1).map_err(Problem::storage);
+    let before = |time_ms: i64| rows.index_at(time_ms - 1);
     let first = period("created_gte")?.map(|(first_ms, _)| before(first_ms)).transpose()?;
     let ends = [period("created_lt")?.map(|(first_ms, _)| first_ms), period("created_lte")?.map(|(_, end_ms)| end_ms)];
     let last = ends.into_iter().flatten().min().map(before).transpose()?;

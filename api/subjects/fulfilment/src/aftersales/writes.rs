@@ -76,7 +76,7 @@ async fn preview(call: &Call, request: &NewCase) -> ApiResult<Created<AftersaleO
     let context = view.case_context(&orders, &sender(call), call.api.shop.wall_ms())?;
     let case = view.new_case(Uid(0), request, &orders, &rules, &context).map_err(|error| match error {
         CaseError::Refused(refusal) => Box::new(Problem::from(&refusal)),
-        CaseError::Storage(error) => Problem::storage(error),
+        CaseError::Storage(error) => error.into(),
     })?;
     check_agent_stock(&view, &orders[0], &case)?;
     let preview = CasePreview {

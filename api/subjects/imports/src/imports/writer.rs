@@ -76,7 +76,7 @@ impl From<Box<Problem>> for StoppedImport {
 
 impl From<agora_storage::Error> for StoppedImport {
     fn from(error: agora_storage::Error) -> Self {
-        Problem::storage(error).into()
+        Box::<Problem>::from(error).into()
     }
 }
 
