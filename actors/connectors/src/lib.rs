@@ -53,8 +53,8 @@ pub use failure::PaymentFailure;
 pub use hmrc::{HMRC_URL, HmrcAccess, HmrcClient};
 pub use keys::{KeyFault, KeyField, ProviderKeys};
 pub use messages::{
-    ALIYUN_SMS_URL, MailAttachment, MessageClient, MessageNetwork, OutgoingMessage, SendFailure, WECHAT_MESSAGES_URL,
-    WechatAppClient, WechatCodeFailure, WechatJsConfig, WechatUser, sms_number,
+    ALIYUN_SMS_URL, MailAttachment, MessageClient, MessageNetwork, OutgoingMessage, SendFailure, SendReason,
+    WECHAT_MESSAGES_URL, WechatAppClient, WechatCodeFailure, WechatJsConfig, WechatUser, sms_number,
 };
 pub use mock::{MockCallback, MockCharge, MockProvider};
 pub use oidc::{OidcClient, OidcDirectory, OidcUser, OidcVisit};

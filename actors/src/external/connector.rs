@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use agora_domain::{Command, Document, Uid};
+use agora_domain::{Command, Document, Uid, messages::MessageFault};
 use agora_raft::BoxFuture;
 
 #[derive(Clone, Copy, Debug)]
@@ -24,6 +24,28 @@ pub struct CallFailure {
     pub message: String,
     /// Whether other calls would probably fail too. Only these failures open the breaker.
     pub is_outage: bool,
+    pub cause: Option<CallCause>,
+}
+
+impl CallFailure {
+    /// A failure that concerns only this call.
+    pub fn single(message: impl ToString) -> Self {
+        Self { message: message.to_string(), is_outage: false, cause: None }
+    }
+
+    pub fn outage(message: impl ToString) -> Self {
+        Self { is_outage: true, ..Self::single(message) }
+    }
+}
+
+/// The kind of a failure. The lane only passes it from [`Connector::run`] to [`Connector::failed`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum CallCause {
+    /// The call is repeated for as long as after an outage, but opens no breaker.
+    PartialOutage,
+    /// The call waits for something else, and is repeated without being counted.
+    Waiting,
+    Message(MessageFault),
 }
 
 /// The command that records a call, and what the call shows about the service.
@@ -44,6 +66,7 @@ pub enum CallResult {
 pub struct CallRefusal {
     /// Stored and logged, so it must not contain a secret.
     pub reason: String,
+    pub cause: Option<CallCause>,
     /// The recipient or the order. Refusals for the same one count once.
     pub party: Uid,
     /// `None` repeats the call later.

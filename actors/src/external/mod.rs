@@ -19,5 +19,5 @@ mod refusals;
 pub(crate) mod worker;
 
 pub use breaker::BreakerState;
-pub use connector::{CallFailure, CallRefusal, CallResult, Connector, LaneConfig};
+pub use connector::{CallCause, CallFailure, CallRefusal, CallResult, Connector, LaneConfig};
 pub use lane::LaneStatus;

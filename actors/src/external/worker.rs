@@ -145,7 +145,7 @@ impl LaneWorker {
             && let Some(document) = self.due_document(row)?
         {
             // Counting this as a failure leads to a dead letter, instead of calls without end.
-            let failure = CallFailure { message: UNRECORDED.into(), is_outage: false };
+            let failure = CallFailure::single(UNRECORDED);
             let now_ms = self.leader.node.journal().log_time_ms();
             commit = self.commit(row, self.connector.failed(&document, failure, now_ms)).await;
             if commit == ResultCommit::Refused && self.due_document(row)?.is_some() {
@@ -170,8 +170,7 @@ impl LaneWorker {
         let now_ms = node.journal().log_time_ms();
         let span = OpenSpan::under(spans::cause_of(document.id), ["call", self.lane.config.name], SpanRole::Client);
         let result = timeout(limit, self.connector.run(document, now_ms)).await;
-        let result = result
-            .unwrap_or_else(|_| Err(CallFailure { message: format!("no response within {limit:?}"), is_outage: true }));
+        let result = result.unwrap_or_else(|_| Err(CallFailure::outage(format!("no response within {limit:?}"))));
         span.end(result.as_ref().err().map(|failure| if failure.is_outage { "unavailable" } else { "failed" }));
         match result {
             Ok(CallResult::Answered(command)) => {
@@ -180,13 +179,14 @@ impl LaneWorker {
             }
             Ok(CallResult::Skipped(command)) => Some(command),
             Ok(CallResult::Mistyped { reason, command }) => {
-                self.lane.count_failure(&CallFailure { message: reason, is_outage: false }, node.now());
+                self.lane.count_failure(&CallFailure::single(reason), node.now());
                 Some(command)
             }
             Ok(CallResult::Refused(refusal)) => {
                 let refuses_all = self.lane.count_refusal(&refusal, node.now());
                 if refuses_all && refusal.can_wait {
-                    self.connector.failed(document, CallFailure { message: refusal.reason, is_outage: true }, now_ms)
+                    let failure = CallFailure { cause: refusal.cause, ..CallFailure::outage(refusal.reason) };
+                    self.connector.failed(document, failure, now_ms)
                 } else {
                     refusal.command
                 }

@@ -65,7 +65,11 @@ export default function Start() {
         }>
         <div class="stack">
           ${part.form(bind(values, set, fault), values, set)}
-          ${refusal ? html`<${Banner} tone="bad" text=${failureText(refusal)} detail=${refusal} />` : html`<${Reason} of=${fault} />`}
+          ${refusal ? html`
+            <${Banner} tone="bad" text=${failureText(fault.body.details?.reason)} detail=${refusal} />
+          ` : html`
+            <${Reason} of=${fault} />
+          `}
         </div>
       <//>
     `;

@@ -54,7 +54,7 @@ test('Today leads to the failed messages, and all pages of them are resent', asy
   await signInApi();
   const [sent] = (await api('GET', '/notifications?limit=1')).data;
   const result = 'the mail server accepts no mail from this account: 550 5.4.5';
-  const data = [{ ...sent, status: 'FAILED', is_missed: true, result }];
+  const data = [{ ...sent, status: 'FAILED', is_missed: true, result, result_code: 'ACCOUNT_REFUSED' }];
   await visit();
   await page.route(/api.*notifications\?.*status=FAILED/, route => route.fulfill({ json: { data, has_more: false } }));
   await page.route('**/resend-failed', route => route.fulfill({ json: { resent: 2, next_before: sent.id } }), { times: 1 });

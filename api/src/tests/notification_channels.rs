@@ -66,6 +66,7 @@ async fn a_channel_is_created_tested_changed_and_deleted_without_showing_its_sec
     bench.write(change(&path, json!({"settings": {"password": "wrong"}}))).await.expect(200);
     let problem = bench.send(check(&path)).await.problem(502, "PROVIDER_ERROR");
     assert!(text(&problem["detail"]).ends_with("username and password: 535 5.7.8 Wrong password"), "{problem}");
+    assert_eq!(problem["details"]["reason"], "PASSWORD_REFUSED");
     bench.write(delete(&path)).await.expect(200);
     bench.send(get(&path)).await.expect(404);
 }

@@ -31,7 +31,7 @@ impl AlipayMessenger {
 
     pub async fn send(&self, message: &OutgoingMessage, now_ms: i64) -> Result<String, SendFailure> {
         let advice = "the shop has no mini program in Alipay: enter its keys in the settings of customer sign-in";
-        let app = self.app.as_ref().ok_or_else(|| SendFailure::Outage(advice.to_owned()))?;
+        let app = self.app.as_ref().ok_or_else(|| SendFailure::Outage(advice.into()))?;
 
         let data: Map<String, Value> =
             message.parameters.iter().map(|(name, value)| (name.clone(), json!({"value": value}))).collect();
@@ -46,7 +46,7 @@ impl AlipayMessenger {
         match app.call("alipay.open.app.mini.templatemessage.send", &content, now_ms).await {
             Ok(_) => Ok("ok".to_owned()),
             Err(ProviderError::Refused(cause)) => {
-                Err(SendFailure::Final(format!("Alipay refuses the message: {cause}")))
+                Err(SendFailure::Final(format!("Alipay refuses the message: {cause}").into()))
             }
             Err(outage) => Err(outage.into()),
         }

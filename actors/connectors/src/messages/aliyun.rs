@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
+use agora_domain::messages::MessageFault;
 use jiff::Timestamp;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use reqwest::Client;
@@ -108,7 +109,10 @@ impl AliyunSms {
                 Some(DELIVERED) => return Ok(true),
                 Some(UNDELIVERED) => {
                     let code = report["ErrCode"].as_str().unwrap_or_default();
-                    return Err(SendFailure::Final(format!("the carrier did not deliver the message: {code:.64}")));
+                    return Err(SendFailure::Final(
+                        format!("the carrier did not deliver the message: {code:.64}").into(),
+                    )
+                    .because(MessageFault::NotDelivered));
                 }
                 // The key may have only the right to send.
                 _ if reply["Code"] != "OK" => break,
@@ -168,7 +172,7 @@ impl AliyunReply {
             | "isv.INVALID_JSON_PARAM"
             | "isv.BLACK_KEY_CONTROL_LIMIT"
             | "isv.PARAM_LENGTH_LIMIT"
-            | "isv.PARAM_NOT_SUPPORT_URL" => SendFailure::Final(text),
+            | "isv.PARAM_NOT_SUPPORT_URL" => SendFailure::Final(text.into()),
             "isv.OUT_OF_SERVICE"
             | "isv.AMOUNT_NOT_ENOUGH"
             | "isv.ACCOUNT_NOT_EXISTS"
@@ -176,9 +180,9 @@ impl AliyunReply {
             | "isv.PRODUCT_UN_SUBSCRIPT"
             | "isv.PRODUCT_UNSUBSCRIBE"
             | "isv.SMS_SIGNATURE_ILLEGAL"
-            | "isv.DAY_LIMIT_CONTROL" => SendFailure::Outage(text),
-            code if code.starts_with("isv.") => SendFailure::Temporary(text),
-            _ => SendFailure::Outage(text),
+            | "isv.DAY_LIMIT_CONTROL" => SendFailure::Outage(text.into()),
+            code if code.starts_with("isv.") => SendFailure::Temporary(text.into()),
+            _ => SendFailure::Outage(text.into()),
         })
     }
 }

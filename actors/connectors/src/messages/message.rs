@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use agora_domain::messages::MessageFault;
+
 use crate::provider::ProviderError;
 
 /// Each service uses the parts that it knows.
@@ -36,11 +38,16 @@ pub struct MailAttachment {
 
 impl OutgoingMessage {
     pub(super) fn phone(&self) -> Result<String, SendFailure> {
-        sms_number(&self.recipient).ok_or_else(|| SendFailure::Final("the recipient is no phone number".into()))
+        sms_number(&self.recipient).ok_or_else(|| {
+            SendFailure::Final("the recipient is no phone number".into()).because(MessageFault::NoAddress)
+        })
     }
 
     pub(super) fn template(&self) -> Result<&str, SendFailure> {
-        let missing = || SendFailure::Final("this service sends only its own templates: give the id of one".into());
+        let missing = || {
+            SendFailure::Final("this service sends only its own templates: give the id of one".into())
+                .because(MessageFault::NoTemplate)
+        };
         self.template_id.as_deref().filter(|id| !id.is_empty()).ok_or_else(missing)
     }
 }
@@ -59,20 +66,51 @@ pub fn sms_number(text: &str) -> Option<String> {
 pub enum SendFailure {
     /// This message will never be accepted, such as one to an unknown mailbox.
     #[error("{0}")]
-    Final(String),
+    Final(SendReason),
     /// This message may be accepted later, and others now.
     #[error("{0}")]
-    Temporary(String),
+    Temporary(SendReason),
     /// No message is accepted until the service is back, or the channel's settings are corrected.
     #[error("{0}")]
-    Outage(String),
+    Outage(SendReason),
+}
+
+impl SendFailure {
+    pub fn reason(&self) -> &SendReason {
+        let (Self::Final(reason) | Self::Temporary(reason) | Self::Outage(reason)) = self;
+        reason
+    }
+
+    /// Names the fault that the text describes.
+    #[must_use]
+    pub fn because(mut self, fault: MessageFault) -> Self {
+        let (Self::Final(reason) | Self::Temporary(reason) | Self::Outage(reason)) = &mut self;
+        reason.fault = Some(fault);
+        self
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{text}")]
+pub struct SendReason {
+    pub text: String,
+    /// `None` if only the service's own words say what is wrong.
+    pub fault: Option<MessageFault>,
+}
+
+impl<T: Into<String>> From<T> for SendReason {
+    fn from(text: T) -> Self {
+        Self { text: text.into(), fault: None }
+    }
 }
 
 impl From<ProviderError> for SendFailure {
     fn from(error: ProviderError) -> Self {
         match error {
-            ProviderError::Unavailable(cause) => Self::Outage(format!("the service is unavailable: {cause}")),
-            ProviderError::Keys(cause) | ProviderError::Refused(cause) => Self::Outage(cause),
+            ProviderError::Unavailable(cause) => {
+                Self::Outage(format!("the service is unavailable: {cause}").into()).because(MessageFault::Unreachable)
+            }
+            ProviderError::Keys(cause) | ProviderError::Refused(cause) => Self::Outage(cause.into()),
         }
     }
 }

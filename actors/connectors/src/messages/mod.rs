@@ -16,7 +16,7 @@ mod wechat_app;
 
 pub use aliyun::ALIYUN_SMS_URL;
 pub use client::MessageClient;
-pub use message::{MailAttachment, OutgoingMessage, SendFailure, sms_number};
+pub use message::{MailAttachment, OutgoingMessage, SendFailure, SendReason, sms_number};
 pub use network::MessageNetwork;
 pub use wechat::WECHAT_MESSAGES_URL;
 pub use wechat_app::{WechatAppClient, WechatCodeFailure, WechatJsConfig, WechatUser};

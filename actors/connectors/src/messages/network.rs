@@ -55,7 +55,7 @@ pub fn service_url(origin: &str, path: &str) -> Result<Url, SendFailure> {
 
 /// Begins a request to an address that a merchant has entered.
 pub async fn post_to(client: &TargetClient, url: &Url) -> Result<RequestBuilder, SendFailure> {
-    client.post(url.as_str()).await.map_err(SendFailure::Outage)
+    client.post(url.as_str()).await.map_err(|reason| SendFailure::Outage(reason.into()))
 }
 
 pub async fn send_json(request: RequestBuilder, body: String) -> Result<ProviderResponse, SendFailure> {

@@ -214,11 +214,11 @@ impl WechatAppClient {
         match reply.errcode {
             0 | UNCHANGED => Ok(response),
             // WeChat learns of a payment some time after the shop does.
-            10_060_001 => Err(SendFailure::Temporary(format!("WeChat does not know the payment: {reply}"))),
+            10_060_001 => Err(SendFailure::Temporary(format!("WeChat does not know the payment: {reply}").into())),
             code if [-1, 45_009, 10_060_012, 10_060_019].contains(&code) || Self::STALE_TOKEN.contains(&code) => {
-                Err(SendFailure::Outage(format!("WeChat accepts no shipments: {reply}")))
+                Err(SendFailure::Outage(format!("WeChat accepts no shipments: {reply}").into()))
             }
-            _ => Err(SendFailure::Final(format!("WeChat has refused the shipment: {reply}"))),
+            _ => Err(SendFailure::Final(format!("WeChat has refused the shipment: {reply}").into())),
         }
     }
 }
@@ -238,7 +238,7 @@ fn listed_id<'a>(listed: &'a [ListedCarrier], carrier: &CarrierCode) -> Option<&
 }
 
 fn needs_staff(problem: &str) -> SendFailure {
-    SendFailure::Final(format!("{problem}: correct the parcel, or report it in the mini program's console"))
+    SendFailure::Final(format!("{problem}: correct the parcel, or report it in the mini program's console").into())
 }
 
 /// The length is counted in UTF-16, so that it also holds if an emoji counts twice.

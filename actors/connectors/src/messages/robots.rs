@@ -83,7 +83,7 @@ impl ChatRobot {
         sent_ms.retain(|at_ms| (now_ms - at_ms).abs() < WINDOW_MS);
         if sent_ms.len() >= MESSAGES_PER_MINUTE_MAX {
             let text = format!("the robot accepts only {MESSAGES_PER_MINUTE_MAX} messages a minute");
-            return Err(SendFailure::Outage(text));
+            return Err(SendFailure::Outage(text.into()));
         }
         sent_ms.push(now_ms);
         Ok(())
@@ -114,8 +114,8 @@ fn coded_receipt(reply: &CodedReply) -> Result<String, SendFailure> {
     match reply.errcode {
         0 => Ok("ok".to_owned()),
         // DingTalk objects to a link or to the content.
-        430_101..=430_104 => Err(SendFailure::Final(text)),
-        _ => Err(SendFailure::Outage(text)),
+        430_101..=430_104 => Err(SendFailure::Final(text.into())),
+        _ => Err(SendFailure::Outage(text.into())),
     }
 }
 
@@ -126,7 +126,7 @@ fn slack_receipt(response: &ProviderResponse) -> Result<String, SendFailure> {
     let text = format!("Slack did not accept the message: HTTP {}: {word:.64}", response.status);
     match (response.status.as_u16(), word) {
         (200, "ok") => Ok("ok".to_owned()),
-        (400, "invalid_payload" | "no_text") => Err(SendFailure::Final(text)),
-        _ => Err(SendFailure::Outage(text)),
+        (400, "invalid_payload" | "no_text") => Err(SendFailure::Final(text.into())),
+        _ => Err(SendFailure::Outage(text.into())),
     }
 }

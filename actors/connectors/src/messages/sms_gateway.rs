@@ -44,9 +44,9 @@ impl SmsGateway {
         let text = format!("the gateway responded with HTTP {status}");
         match status.as_u16() {
             200..=299 => Ok(format!("HTTP {status}")),
-            400 | 422 => Err(SendFailure::Final(text)),
-            409 => Err(SendFailure::Temporary(text)),
-            _ => Err(SendFailure::Outage(text)),
+            400 | 422 => Err(SendFailure::Final(text.into())),
+            409 => Err(SendFailure::Temporary(text.into())),
+            _ => Err(SendFailure::Outage(text.into())),
         }
     }
 }

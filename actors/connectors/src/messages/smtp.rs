@@ -7,7 +7,7 @@ use std::{
     time::{Duration, UNIX_EPOCH},
 };
 
-use agora_domain::{ErrorText, typed::with_ascii_domain};
+use agora_domain::{ErrorText, messages::MessageFault, typed::with_ascii_domain};
 use lettre::{
     Address, Message,
     message::{
@@ -193,7 +193,7 @@ impl SmtpRelay {
         };
         built
             .map(|mail| mail.formatted())
-            .map_err(|error| SendFailure::Final(format!("cannot write the e-mail: {error}")))
+            .map_err(|error| SendFailure::Final(format!("cannot write the e-mail: {error}").into()))
     }
 
     async fn reuse(&self, now_ms: i64) -> Option<AsyncSmtpConnection> {
@@ -216,16 +216,18 @@ impl SmtpRelay {
         if self.security == SmtpSecurity::None
             && addresses.iter().any(|address| AddressScope::of(address.ip()) != AddressScope::Private)
         {
-            return Err(SendFailure::Outage(format!("{server} is on the internet: choose STARTTLS or TLS")));
+            return Err(SendFailure::Outage(format!("{server} is on the internet: choose STARTTLS or TLS").into()));
         }
         let hello = ClientId::Domain(self.from.domain().to_owned());
         let tls = self.tls().map_err(|error| outage("cannot prepare TLS", &error))?;
-        let mut connected = Err(SendFailure::Outage(format!("{server} has no address")));
+        let mut connected = Err(SendFailure::Outage(format!("{server} has no address").into()));
         for address in addresses.into_iter().take(ADDRESSES_MAX) {
             let implicit = (self.security == SmtpSecurity::Tls).then(|| tls.clone());
             connected = AsyncSmtpConnection::connect_tokio1(address, Some(CONNECT_TIMEOUT), &hello, implicit, None)
                 .await
-                .map_err(|error| outage(&format!("cannot connect to {server}"), &error));
+                .map_err(|error| {
+                    outage(&format!("cannot connect to {server}"), &error).because(MessageFault::Unreachable)
+                });
             if connected.is_ok() {
                 break;
             }
@@ -233,16 +235,25 @@ impl SmtpRelay {
         let mut connection = connected?;
         if self.security == SmtpSecurity::Starttls {
             let encrypted = connection.starttls(tls, &hello).await;
-            encrypted.map_err(|error| outage(&format!("cannot encrypt the connection to {server}"), &error))?;
+            encrypted.map_err(|error| {
+                outage(&format!("cannot encrypt the connection to {server}"), &error)
+                    .because(MessageFault::NotEncrypted)
+            })?;
         }
         if let Some(credentials) = &self.credentials {
             let accepted = connection.auth(DEFAULT_MECHANISMS, credentials).await;
-            accepted.map_err(|error| outage("the mail server did not accept the username and password", &error))?;
+            accepted.map_err(|error| {
+                outage("the mail server did not accept the username and password", &error)
+                    .because(MessageFault::PasswordRefused)
+            })?;
         }
         if let Some((username, application)) = &self.application {
             let credentials = Credentials::new(username.clone(), application.token().await?);
             let accepted = connection.auth(&[Mechanism::Xoauth2], &credentials).await;
-            accepted.map_err(|error| outage("the mail server did not accept the application's token", &error))?;
+            accepted.map_err(|error| {
+                outage("the mail server did not accept the application's token", &error)
+                    .because(MessageFault::AppRefused)
+            })?;
         }
         Ok(connection)
     }
@@ -265,12 +276,15 @@ impl SmtpRelay {
         // Only an address can be outside ASCII: names, the subject and the body are encoded.
         if !content.is_ascii() {
             if !connection.server_info().supports_feature(Extension::SmtpUtfEight) {
-                return Err(SendFailure::Final("the mail server accepts only addresses in ASCII".into()));
+                return Err(SendFailure::Final("the mail server accepts only addresses in ASCII".into())
+                    .because(MessageFault::RecipientRefused));
             }
             parameters = vec![MailParameter::SmtpUtfEight, MailParameter::Body(MailBodyParameter::EightBitMime)];
         }
         let sender = connection.command(Mail::new(Some(self.from.clone()), parameters)).await;
-        sender.map_err(|error| outage("the mail server did not accept the sender", &error))?;
+        sender.map_err(|error| {
+            outage("the mail server did not accept the sender", &error).because(MessageFault::SenderRefused)
+        })?;
         connection
             .command(Rcpt::new(recipient, Vec::new()))
             .await
@@ -306,7 +320,8 @@ fn read_host(reader: &mut KeyReader<'_>, network: &MessageNetwork) -> Option<Str
 }
 
 pub fn recipient_of(message: &OutgoingMessage) -> Result<Address, SendFailure> {
-    address(&message.recipient).ok_or_else(|| SendFailure::Final("the recipient is no e-mail address".into()))
+    address(&message.recipient)
+        .ok_or_else(|| SendFailure::Final("the recipient is no e-mail address".into()).because(MessageFault::NoAddress))
 }
 
 fn address(text: &str) -> Option<Address> {
@@ -330,7 +345,7 @@ fn describe(step: &str, error: &SmtpError) -> String {
 }
 
 fn outage(step: &str, error: &SmtpError) -> SendFailure {
-    SendFailure::Outage(describe(step, error))
+    SendFailure::Outage(describe(step, error).into())
 }
 
 fn refusal(step: SmtpStep, error: &SmtpError) -> SendFailure {

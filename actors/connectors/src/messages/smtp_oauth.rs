@@ -2,6 +2,7 @@
 //!
 //! Each new connection gets a new token, so none is used after it has expired or was revoked.
 
+use agora_domain::messages::MessageFault;
 use http::header::CONTENT_TYPE;
 use reqwest::Url;
 use serde_json::Value;
@@ -59,6 +60,9 @@ impl MailApplication {
         }
 
         let reason = reply["error_description"].as_str().or(reply["error"].as_str()).unwrap_or_default();
-        Err(SendFailure::Outage(format!("the application got no token: {:.200}", reason.replace(&self.secret, "***"))))
+        Err(SendFailure::Outage(
+            format!("the application got no token: {:.200}", reason.replace(&self.secret, "***")).into(),
+        )
+        .because(MessageFault::AppRefused))
     }
 }

@@ -3,6 +3,8 @@
 //! A 5xx does not tell. Gmail and Microsoft 365 use it for the account's quota, and Postfix reports a
 //! refused sender only at `RCPT`. So a refusal is final only if it clearly blames the recipient.
 
+use agora_domain::messages::MessageFault;
+
 use super::message::SendFailure;
 
 /// The enhanced statuses (RFC 3463, 7505) of a mailbox or a domain that does not exist.
@@ -52,10 +54,12 @@ pub fn classify(step: SmtpStep, response: &str) -> SendFailure {
         is_at_recipient && response.starts_with('5') && mentions(&RECIPIENT_WORDS) && !mentions(&ACCOUNT_WORDS);
 
     if (has_recipients_status && !mentions(&["sender"])) || (has_recipients_words && !blames_account) {
-        SendFailure::Final(format!("the mail server did not accept the recipient: {response}"))
+        SendFailure::Final(format!("the mail server did not accept the recipient: {response}").into())
+            .because(MessageFault::RecipientRefused)
     } else if blames_account {
-        SendFailure::Outage(format!("the mail server accepts no mail from this account: {response}"))
+        SendFailure::Outage(format!("the mail server accepts no mail from this account: {response}").into())
+            .because(MessageFault::AccountRefused)
     } else {
-        SendFailure::Temporary(format!("the mail server did not accept the message: {response}"))
+        SendFailure::Temporary(format!("the mail server did not accept the message: {response}").into())
     }
 }

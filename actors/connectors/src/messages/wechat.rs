@@ -1,5 +1,6 @@
 //! Subscribe messages of a WeChat mini program.
 
+use agora_domain::messages::MessageFault;
 use serde_json::{Map, Value, json};
 
 use super::{
@@ -36,15 +37,17 @@ impl WechatMessenger {
         let text = |reason: &str| format!("{reason}: {reply}");
         match reply.errcode {
             0 => Ok("ok".to_owned()),
-            43_101 => {
-                Err(SendFailure::Final(text("the buyer has not consented to a further message of this template")))
-            }
-            47_003 => Err(SendFailure::Final(text("a value does not fit its field of the template at WeChat"))),
-            40_003 | 40_037 => Err(SendFailure::Final(text("WeChat does not know the openid or the template"))),
+            43_101 => Err(SendFailure::Final(
+                text("the buyer has not consented to a further message of this template").into(),
+            )
+            .because(MessageFault::NoConsent)),
+            47_003 => Err(SendFailure::Final(text("a value does not fit its field of the template at WeChat").into())
+                .because(MessageFault::ValueRefused)),
+            40_003 | 40_037 => Err(SendFailure::Final(text("WeChat does not know the openid or the template").into())),
             -1 | 40_001 | 40_014 | 42_001 | 41_030 | 45_009 => {
-                Err(SendFailure::Outage(text("WeChat accepts no messages")))
+                Err(SendFailure::Outage(text("WeChat accepts no messages").into()))
             }
-            _ => Err(SendFailure::Temporary(text("WeChat did not accept the message"))),
+            _ => Err(SendFailure::Temporary(text("WeChat did not accept the message").into())),
         }
     }
 }

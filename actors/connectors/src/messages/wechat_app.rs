@@ -154,7 +154,7 @@ impl WechatAppClient {
 
         match picture_url(&response.body) {
             Some(url) => Ok(url),
-            None => Err(SendFailure::Outage(response.json::<CodedReply>()?.to_string())),
+            None => Err(SendFailure::Outage(response.json::<CodedReply>()?.to_string().into())),
         }
     }
 
@@ -168,9 +168,9 @@ impl WechatAppClient {
         let response = send_json(self.client.post(url), body.to_string()).await?;
         let Ok(StableToken { access_token, expires_in }) = response.json::<StableToken>() else {
             let reply: CodedReply = response.json()?;
-            return Err(SendFailure::Outage(format!(
-                "WeChat did not accept app_id, app_secret or the node's address: {reply}"
-            )));
+            return Err(SendFailure::Outage(
+                format!("WeChat did not accept app_id, app_secret or the node's address: {reply}").into(),
+            ));
         };
         *self.token.lock() = Some((access_token.clone(), now_ms + i64::from(expires_in) * 1_000 - TOKEN_MARGIN_MS));
         Ok(access_token)
@@ -204,7 +204,7 @@ impl WechatAppClient {
 
         let Ok(JsapiTicket { ticket, expires_in }) = response.json::<JsapiTicket>() else {
             let reply: CodedReply = response.json()?;
-            return Err(SendFailure::Outage(format!("WeChat has issued no ticket for pages: {reply}")));
+            return Err(SendFailure::Outage(format!("WeChat has issued no ticket for pages: {reply}").into()));
         };
         *self.ticket.lock() = Some((ticket.clone(), now_ms + i64::from(expires_in) * 1_000 - TOKEN_MARGIN_MS));
         Ok(ticket)

@@ -1,7 +1,7 @@
 //! E-mail over SMTP.
 
 use agora_connectors::{MessageClient, MessageNetwork, OutboundClient, OutgoingMessage, ProviderKeys, SendFailure};
-use agora_domain::messages::ChannelService;
+use agora_domain::messages::{ChannelService, MessageFault};
 use agora_fake_providers::{FakeMailServer, MailSecurity};
 
 use crate::setup::NOW_MS;
@@ -86,12 +86,13 @@ async fn only_a_refusal_of_the_recipient_is_final() {
         assert!(matches!(result, Err(SendFailure::Final(_))), "{recipient}: {result:?}");
     }
     assert!(matches!(right.send(&to("451@example.com"), NOW_MS).await, Err(SendFailure::Temporary(_))));
-    for (changes, expected) in [
-        (&[("password", "wrong")][..], "535 5.7.8 Wrong password"),
-        (&[("username", ""), ("password", "")][..], "530 5.7.0 Authentication required"),
+    for (changes, expected, fault) in [
+        (&[("password", "wrong")][..], "535 5.7.8 Wrong password", MessageFault::PasswordRefused),
+        (&[("username", ""), ("password", "")][..], "530 5.7.0 Authentication required", MessageFault::AccountRefused),
     ] {
         let result = relay(&server, changes).send(&to("ada@example.com"), NOW_MS).await;
-        assert!(matches!(&result, Err(SendFailure::Outage(text)) if text.ends_with(expected)), "{result:?}");
+        assert!(matches!(&result, Err(SendFailure::Outage(reason)) if reason.text.ends_with(expected)), "{result:?}");
+        assert_eq!(result.unwrap_err().reason().fault, Some(fault));
     }
     assert!(server.mails.try_recv().is_err());
 }
@@ -104,14 +105,17 @@ async fn the_password_goes_only_to_a_server_with_a_trusted_certificate() {
         let network = MessageNetwork { private_networks: true, ..MessageNetwork::default() };
         let wary = MessageClient::new(ChannelService::Smtp, &keys(&server, &[("security", name)]), &network).unwrap();
         let result = wary.send(&message, NOW_MS).await;
-        assert!(matches!(&result, Err(SendFailure::Outage(text)) if text.contains("certificate")), "{result:?}");
+        assert!(
+            matches!(&result, Err(SendFailure::Outage(reason)) if reason.text.contains("certificate")),
+            "{result:?}"
+        );
         assert_eq!(server.sign_ins(), 0);
         relay(&server, &[("security", name)]).send(&message, NOW_MS).await.unwrap();
         assert_eq!(server.mails.try_recv().unwrap().text, "Thank you");
     }
     let plain = FakeMailServer::start(MailSecurity::None);
     let result = relay(&plain, &[("security", "STARTTLS")]).send(&message, NOW_MS).await;
-    assert!(matches!(&result, Err(SendFailure::Outage(text)) if text.contains("STARTTLS")), "{result:?}");
+    assert!(matches!(&result, Err(SendFailure::Outage(reason)) if reason.text.contains("STARTTLS")), "{result:?}");
     assert_eq!(plain.sign_ins(), 0);
 }
 

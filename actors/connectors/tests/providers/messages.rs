@@ -67,7 +67,7 @@ async fn a_wrong_secret_is_an_outage_with_the_words_of_the_service() {
     ] {
         let result = client(&fake, service, Some((field, value))).send(&message("a"), NOW_MS).await;
         let is_expected = |text: &str| text.contains(expected) && !text.contains("wrong");
-        assert!(matches!(&result, Err(SendFailure::Outage(text)) if is_expected(text)), "{result:?}");
+        assert!(matches!(&result, Err(SendFailure::Outage(reason)) if is_expected(&reason.text)), "{result:?}");
     }
     assert!(fake.deliveries().accepted.is_empty());
 }

@@ -82,7 +82,7 @@ async fn a_repeated_report_does_not_use_up_the_only_correction() {
         app.report(&manifest(&[("zto", number)])).await.unwrap();
     }
     let third = app.report(&manifest(&[("zto", "3")])).await;
-    assert!(matches!(&third, Err(SendFailure::Final(text)) if text.contains("10060003")), "{third:?}");
+    assert!(matches!(&third, Err(SendFailure::Final(reason)) if reason.text.contains("10060003")), "{third:?}");
     assert_eq!(app.reports().len(), 2);
 }
 

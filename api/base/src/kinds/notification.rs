@@ -10,7 +10,7 @@ use agora_domain::{
     },
     id::{AccountId, OrderId, PrefixedId, Uid},
     json_text::optional_id,
-    messages::Medium,
+    messages::{Medium, MessageFault},
     people::{AuditTopic, Permission, Staff},
     shop::ShopLanguage,
     time::{DAY_MS, Timestamp},
@@ -168,6 +168,9 @@ pub struct Notification {
     pub calls: CallAttempts,
     /// The service's receipt, or the reason why it was not sent.
     pub result: Option<String>,
+    /// The reason why it was not sent, if the shop has a code for it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub fault: Option<MessageFault>,
     /// No other notification may have the same, which limits how often one can be requested.
     pub code: Option<String>,
 }
@@ -176,10 +179,29 @@ pub struct Notification {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum NotificationAction {
-    Sent { channel_id: String, address: Option<String>, language: ShopLanguage, receipt: String },
-    Refused { reason: String },
-    Dropped { reason: String },
-    Failed { id: DocumentId<Notification>, error: String, now_ms: i64 },
+    Sent {
+        channel_id: String,
+        address: Option<String>,
+        language: ShopLanguage,
+        receipt: String,
+    },
+    Refused {
+        reason: String,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        fault: Option<MessageFault>,
+    },
+    Dropped {
+        reason: String,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        fault: Option<MessageFault>,
+    },
+    Failed {
+        id: DocumentId<Notification>,
+        error: String,
+        now_ms: i64,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        fault: Option<MessageFault>,
+    },
 }
 
 impl Notification {
@@ -214,6 +236,7 @@ impl Notification {
             send_at: Timestamp::clamped(send_ms),
             calls,
             result: None,
+            fault: None,
             code: None,
         }
     }
@@ -309,9 +332,9 @@ impl Notification {
         }
     }
 
-    fn ended(self, status: NotificationStatus, result: &str) -> Self {
+    fn ended(self, status: NotificationStatus, result: &str, fault: Option<MessageFault>) -> Self {
         let result = Some(result.chars().take(ERROR_CHARS_MAX).collect());
-        Self { status, result, calls: CallAttempts { next_at: None, ..self.calls }, ..self }
+        Self { status, result, fault, calls: CallAttempts { next_at: None, ..self.calls }, ..self }
     }
 }
 
@@ -357,15 +380,19 @@ impl DocumentBody for Notification {
         }
         Ok(match action {
             NotificationAction::Sent { channel_id, address, language, receipt } => {
-                let sent = self.ended(NotificationStatus::Sent, &receipt);
+                let sent = self.ended(NotificationStatus::Sent, &receipt, None);
                 (Self { channel_id: Some(channel_id), address, language: Some(language), ..sent }, "sent")
             }
-            NotificationAction::Refused { reason } => (self.ended(NotificationStatus::Failed, &reason), "failed"),
-            NotificationAction::Dropped { reason } => (self.ended(NotificationStatus::Dropped, &reason), "dropped"),
-            NotificationAction::Failed { id, error, now_ms } => {
-                let next = Self { calls: self.calls.failed(&error, now_ms, id.uid()), ..self };
+            NotificationAction::Refused { reason, fault } => {
+                (self.ended(NotificationStatus::Failed, &reason, fault), "failed")
+            }
+            NotificationAction::Dropped { reason, fault } => {
+                (self.ended(NotificationStatus::Dropped, &reason, fault), "dropped")
+            }
+            NotificationAction::Failed { id, error, now_ms, fault } => {
+                let next = Self { calls: self.calls.failed(&error, now_ms, id.uid()), fault, ..self };
                 if next.calls.is_dead() {
-                    (next.ended(NotificationStatus::DeadLetter, &error), "failed")
+                    (next.ended(NotificationStatus::DeadLetter, &error, fault), "failed")
                 } else {
                     (next, "delayed")
                 }
@@ -416,12 +443,13 @@ mod tests {
         let mut message = pending();
         for _ in 0..FAILURES_MAX {
             assert_eq!(message.due().map(|due| due.lane), Some(Notification::ACCOUNT_LANE));
-            let failed = NotificationAction::Failed { id: Uid(2).into(), error: "busy".into(), now_ms: 1_000 };
+            let failed =
+                NotificationAction::Failed { id: Uid(2).into(), error: "busy".into(), now_ms: 1_000, fault: None };
             message = message.perform(failed).unwrap().0;
         }
         assert_eq!(message.status, NotificationStatus::DeadLetter);
         assert_eq!(message.due(), Some(Due::timer(1_000 + 30 * DAY_MS)));
-        let late = NotificationAction::Dropped { reason: "late".into() };
+        let late = NotificationAction::Dropped { reason: "late".into(), fault: Some(MessageFault::Late) };
         assert_eq!(message.clone().perform(late).unwrap().0, message);
     }
 

@@ -4,7 +4,7 @@ use agora_domain::document::{AUDIT_LEVEL, GUARDS_LEVEL, TERMS_LEVEL};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The media and scenes that are newer than messages and templates, with their feature levels.
+/// The media, scenes and fields that are newer than messages and templates, with their feature levels.
 pub(super) const MESSAGE_ADDITIONS: &[(&str, u32)] = &[
     ("medium=ALIPAY", TERMS_LEVEL),
     ("scene=revocation.received", TERMS_LEVEL),
@@ -20,6 +20,10 @@ pub(super) const MESSAGE_ADDITIONS: &[(&str, u32)] = &[
     ("scene=automation.staff", TERMS_LEVEL),
     ("scene=aftersale.requested", TERMS_LEVEL),
     ("scene=order.changed", GUARDS_LEVEL),
+    ("fault", GUARDS_LEVEL),
+    ("refused/fault", GUARDS_LEVEL),
+    ("dropped/fault", GUARDS_LEVEL),
+    ("failed/fault", GUARDS_LEVEL),
 ];
 
 /// Who receives the messages of a scene.

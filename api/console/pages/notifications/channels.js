@@ -181,6 +181,19 @@ function actionsOf(channel, rival) {
       ),
     },
     {
+      path: 'codes',
+      when: !!channel.sign_in_blocked && session.value?.staff.role === 'OWNER',
+      plain: true,
+      icon: 'play',
+      ...asking(
+        t('Allow sign-in codes'),
+        t(
+          'Anybody who can read this channel’s messages can then sign in as any customer. If you are not sure whose it is, enter your own keys first.',
+        ),
+        () => send('PATCH', path, { sign_in_blocked: false }, { version }),
+      ),
+    },
+    {
       path: 'check',
       when: !paused && service !== 'PREVIEW',
       plain: true,
@@ -241,6 +254,7 @@ function ChannelCard({ channel, rival }) {
     <${Card} title=${name} note=${name !== service.name && service.name} end=${badge}>
       <div class="stack">
         ${paused && html`<${Banner} tone="warn" text=${t('The channel is paused, because the shop was restored from a backup.')} />`}
+        ${channel.sign_in_blocked && html`<${Banner} text=${t('The SMS channel sends no sign-in codes until an owner allows it.')} />`}
         ${lacksApp && html`
           <${Banner} tone="warn" text=${t('These messages need the keys of your mini program.')}>
             <a class="nowrap" href=${href('/settings/sign-in')}>
@@ -251,7 +265,7 @@ function ChannelCard({ channel, rival }) {
         ${stuck.length > 0 && html`
           <${Banner}
             tone="warn"
-            text=${`${t('{n} message couldn’t be sent yet.|{n} messages couldn’t be sent yet.', { n: stuck.length })} ${error ? failureText(error) : ''}`}
+            text=${`${t('{n} message couldn’t be sent yet.|{n} messages couldn’t be sent yet.', { n: stuck.length })} ${error ? failureText(stuck.find(one => one.result)?.result_code) : ''}`}
             detail=${error}>
             <a class="nowrap" href=${href('/notifications', { status: 'PENDING' })}>
               ${t('Message log')}

@@ -41,7 +41,7 @@ export function TestDialog({ channel: { name, medium, service, staff_recipients 
         <p>${t('The message goes to the group chat.')}</p>
       `}
       ${children?.(field)}
-      ${refusal && html`<${Banner} tone="bad" text=${failureText(refusal)} detail=${refusal} />`}
+      ${refusal && html`<${Banner} tone="bad" text=${failureText(problem.body.details?.reason)} detail=${refusal} />`}
     <//>
   `;
 }

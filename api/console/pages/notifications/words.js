@@ -99,42 +99,32 @@ export const messageStatuses = () => ({
   DROPPED: [t('Skipped'), '', 'stop'],
 });
 
-/** The API gives reasons in English, often with the service's own words. @type {[RegExp, () => string][]} */
-const REASONS = [
-  [/^the order no longer waits|^what it is about/, () => t('It no longer applied when its turn came.')],
-  [/^it was created before/, () => t('It was created before the shop was restored from a backup.')],
-  [/^it could not be sent within/, () => t('It couldn’t be sent within 24 hours.')],
-  [
-    /^staff have changed the buyer/,
-    () => t('Staff have changed the buyer’s address. An owner must check it, and send the code again.'),
-  ],
-  [/^no active channel/, () => t('No channel in use sends this message.')],
-  [/^the recipient (has|is) no/, () => t('The recipient has no valid address or number.')],
-  [
-    /^its scene has no template|only its own templates/,
-    () => t('The service needs an approved template. Enter it under Templates.'),
-  ],
-  [/has not (agreed|consented)/, () => t('The buyer hasn’t agreed to another message in the mini program.')],
-  [/^a value does not fit/, () => t('A value doesn’t fit its field of the template at WeChat.')],
-  [/public_url/, () => t('The shop has no public address for the link. Enter it in the settings.')],
-  [/username and password/, () => t('The mail server didn’t accept the username and password.')],
-  [/accepts no mail from/, () => t('The mail server refuses this account. Check its sending limit and the sender’s address.')],
-  [/got no token|application's token/, () => t('Microsoft didn’t accept the app. Check its secret and its permissions.')],
-  [/^the carrier did not/, () => t('The mobile network didn’t deliver it. A new signature must first be registered there.')],
-  [/did not accept the sender/, () => t('The mail server doesn’t let this account send from this address.')],
-  [/did not accept the recipient|only addresses in ASCII/, () => t('The mail server didn’t accept the recipient’s address.')],
-  [/^cannot encrypt/, () => t('The connection couldn’t be encrypted. Check the port and the encryption.')],
-  [/^cannot connect|is unavailable|not respond|^no response/, () => t('The service can’t be reached. Check its address.')],
-  [
-    /^cannot read the channel's secrets/,
-    () => t('This cluster can’t decrypt the keys, as happens after a restore. Enter them again.'),
-  ],
-  [/^the shop was restored/, () => t('The channel is paused, because the shop was restored from a backup.')],
-];
+/** @returns {Record<NonNullable<Message['result_code']>, string>} */
+const faults = () => ({
+  OUTDATED: t('It no longer applied when its turn came.'),
+  CREATED_BEFORE_RESTORE: t('It was created before the shop was restored from a backup.'),
+  LATE: t('It couldn’t be sent within 24 hours.'),
+  ADDRESS_UNCONFIRMED: t('Staff have changed the buyer’s address. An owner must check it, and send the code again.'),
+  NO_CHANNEL: t('No channel in use sends this message.'),
+  NO_ADDRESS: t('The recipient has no valid address or number.'),
+  NO_TEMPLATE: t('The service needs an approved template. Enter it under Templates.'),
+  NO_CONSENT: t('The buyer hasn’t agreed to another message in the mini program.'),
+  VALUE_REFUSED: t('A value doesn’t fit its field of the template at WeChat.'),
+  NO_PUBLIC_URL: t('The shop has no public address for the link. Enter it in the settings.'),
+  PASSWORD_REFUSED: t('The mail server didn’t accept the username and password.'),
+  ACCOUNT_REFUSED: t('The mail server refuses this account. Check its sending limit and the sender’s address.'),
+  APP_REFUSED: t('Microsoft didn’t accept the app. Check its secret and its permissions.'),
+  NOT_DELIVERED: t('The mobile network didn’t deliver it. A new signature must first be registered there.'),
+  SENDER_REFUSED: t('The mail server doesn’t let this account send from this address.'),
+  RECIPIENT_REFUSED: t('The mail server didn’t accept the recipient’s address.'),
+  NOT_ENCRYPTED: t('The connection couldn’t be encrypted. Check the port and the encryption.'),
+  UNREACHABLE: t('The service can’t be reached. Check its address.'),
+  SECRET_UNREADABLE: t('This cluster can’t decrypt the keys, as happens after a restore. Enter them again.'),
+  RESTORED: t('The channel is paused, because the shop was restored from a backup.'),
+});
 
-/** @param {string} reason */
-export const failureText = reason =>
-  REASONS.find(([pattern]) => pattern.test(reason))?.[1]() ?? t('The service didn’t accept the message.');
+/** @param {Message['result_code']} code */
+export const failureText = code => (code ? faults()[code] : t('The service didn’t accept the message.'));
 
 /** A reminder is planned with its order, and removed when it is due if the order is paid. @param {Message} message */
 export const isPlanned = ({ scene, status, result }) => scene === 'order.reminder' && status === 'PENDING' && !result;
@@ -142,7 +132,10 @@ export const isPlanned = ({ scene, status, result }) => scene === 'order.reminde
 /** Returns why a message has not been sent, if there is a reason. @param {Message} message */
 export function obstacle(message) {
   if (isPlanned(message)) return t('It is sent only if the order is still unpaid by then.');
-  return message.status !== 'SENT' && message.result ? failureText(message.result) : '';
+  if (message.status === 'SENT' || !message.result) return '';
+
+  // No service has seen a dropped message.
+  return message.status === 'DROPPED' && !message.result_code ? message.result : failureText(message.result_code);
 }
 
 /** @param {Message} message */

@@ -90,7 +90,7 @@ async fn every_mail_arrives_after_an_hour_over_the_quota() {
 async fn refusals_of_three_recipients_in_a_row_are_an_outage() {
     let shop = MailingShop::refused_with("RCPT", UNKNOWN).await;
     shop.buy("a").await;
-    shop.until("FAILED", 1).await;
+    assert_eq!(shop.until("FAILED", 1).await[0]["result_code"], "RECIPIENT_REFUSED");
     let lanes = shop.bench.send(get("/api/v2/lanes")).await.expect(200).to_string();
     assert!(lanes.contains("<***>: User unknown") && !lanes.contains(r#""succeeded":1"#), "{lanes}");
 
@@ -98,7 +98,8 @@ async fn refusals_of_three_recipients_in_a_row_are_an_outage() {
         shop.buy(name).await;
         shop.bench
             .until(&format!("{LOG}?medium=EMAIL"), |page| {
-                page["data"][0]["recipient"] == format!("{name}@example.com") && page["data"][0]["result"].is_string()
+                let latest = &page["data"][0];
+                latest["recipient"] == format!("{name}@example.com") && latest["result_code"] == "RECIPIENT_REFUSED"
             })
             .await;
     }

@@ -185,6 +185,7 @@ async fn no_message_asks_for_money_that_is_not_due() {
         shop.step(&order_no, step, body).await;
         let refusal = shop.bench.write(resend()).await.problem(409, "INVALID_TRANSITION");
         assert_eq!(refusal["detail"], "the order no longer waits for this payment");
+        assert_eq!(refusal["details"]["reason"], "PAYMENT_NOT_DUE");
         assert_eq!(shop.bench.send(get(&reminders)).await.expect(200)["data"], json!([]));
 
         let (lineage, now_ms) = (shop.bench.state.lineage().unwrap(), shop.bench.state.shop.wall_ms());
@@ -196,7 +197,24 @@ async fn no_message_asks_for_money_that_is_not_due() {
         };
         shop.store(&late).await;
         let dropped = format!("{LOG}?order_no={order_no}&status=DROPPED");
-        shop.bench.until(&dropped, |page| column(&page["data"], "result") == json!([refusal["detail"]])).await;
+        let log =
+            shop.bench.until(&dropped, |page| column(&page["data"], "result") == json!([refusal["detail"]])).await;
+        assert_eq!(log["data"][0]["result_code"], "OUTDATED");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_dropped_message_has_no_code_until_the_upgrade_is_finished() {
+    use agora_domain::document::{GUARDS_LEVEL, TERMS_LEVEL};
+
+    for (level, code) in [(TERMS_LEVEL, Value::Null), (GUARDS_LEVEL, json!("LATE"))] {
+        let shop = Announcing::without_channel(Bench::at_level(level).await).await;
+        let two_days_ago = shop.bench.state.shop.wall_ms() - 2 * agora_domain::time::DAY_MS;
+        let lineage = shop.bench.state.lineage().unwrap();
+        shop.store(&Notification::new(Scene::OrderPaid, Medium::Email, lineage, two_days_ago)).await;
+
+        let log = shop.bench.until(&format!("{LOG}?status=DROPPED"), |page| page["data"][0].is_object()).await;
+        assert_eq!(log["data"][0]["result_code"], code);
     }
 }
 

@@ -20,7 +20,7 @@ use agora_domain::{
     AccountId, Document, Uid,
     document::{DocumentId, ListKey},
     id::PrefixedId,
-    messages::{ChannelService, Medium},
+    messages::{ChannelService, Medium, MessageFault},
     people::{Permission, Staff},
     shop::ShopLanguage,
     time::Timestamp,
@@ -99,6 +99,9 @@ pub struct NotificationView {
     failures: u32,
     /// The service's receipt, its last error, or the reason why it was dropped.
     result: Option<String>,
+    /// For programs: the reason in `result`. Absent if the shop has no code for it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    result_code: Option<MessageFault>,
     created_at: Time,
     updated_at: Time,
     /// Only when one message is read, by a client that may read what it is about. It is made from the present template.
@@ -155,6 +158,7 @@ pub fn shown(call: &Call, view: &ReadView, document: &Document, message: &Notifi
         send_at: message.send_at,
         is_missed: is_missed(&call.api, view, document.id, message)?,
         failures: message.calls.count,
+        result_code: message.fault.filter(|_| result.is_some()),
         result,
         created_at: Time(document.created_ms),
         updated_at: Time(document.updated_ms),

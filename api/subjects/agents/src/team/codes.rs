@@ -166,7 +166,7 @@ async fn code_of(
     }
 
     let drawn = timeout(PLATFORM_TIMEOUT, program.draw_code(call, &invite_code, is_trial)).await;
-    let drawn = drawn.unwrap_or_else(|_| Err(SendFailure::Outage("no response in time".to_owned())));
+    let drawn = drawn.unwrap_or_else(|_| Err(SendFailure::Outage("no response in time".into())));
     let picture_url = drawn.map_err(|cause| {
         tracing::warn!(app_id, %cause, "the platform has issued no mini program code; rejecting the request");
         // The platform's own text can name the node's address.

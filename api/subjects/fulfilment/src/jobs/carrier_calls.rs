@@ -88,7 +88,7 @@ impl Connector for CarrierConnector {
             };
             let (client, parcel, is_reused) = read().map_err(|problem| CallFailure {
                 is_outage: problem.code == Code::ProviderUnavailable,
-                message: problem.detail.into_owned(),
+                ..CallFailure::single(problem.detail)
             })?;
             let cancels = parcel.tracking.canceller() == Some(self.service) && parcel.tracking.cancellation().is_some();
             if cancels && is_reused {
@@ -118,7 +118,7 @@ impl Connector for CarrierConnector {
                     Ok(result) => result,
                     Err(ProviderError::Refused(reason)) => CarrierResult::Refused(reason),
                     // Bad keys count as an outage, so that all calls resume when they are corrected.
-                    Err(error) => return Err(CallFailure { message: error.to_string(), is_outage: true }),
+                    Err(error) => return Err(CallFailure::outage(error)),
                 },
             };
             Ok(judged(document, &parcel, result))
@@ -164,7 +164,7 @@ async fn cancel_waybill(
         Err(ProviderError::Refused(reason) | ProviderError::Keys(reason)) => {
             Ok(CallResult::Skipped(ended(Some(reason))))
         }
-        Err(error) => Err(CallFailure { message: error.to_string(), is_outage: true }),
+        Err(error) => Err(CallFailure::outage(error)),
     }
 }
 
@@ -184,6 +184,7 @@ fn judged(document: &Document, parcel: &ParcelPapers, result: CarrierResult) -> 
         // Refused queries are not repeated, because tracking services limit those of a number.
         CarrierResult::Refused(reason) => CallResult::Refused(CallRefusal {
             reason,
+            cause: None,
             party: document.id,
             command: Some(command),
             can_wait: is_waybill,

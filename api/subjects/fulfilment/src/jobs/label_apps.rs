@@ -29,7 +29,7 @@ pub(super) async fn run(
     now_ms: i64,
 ) -> Result<CallResult, CallFailure> {
     let next = next_call(api, document, papers);
-    let next = next.map_err(|problem| CallFailure { message: problem.detail.into_owned(), is_outage: true })?;
+    let next = next.map_err(|problem| CallFailure::outage(problem.detail))?;
     let tracking = &papers.tracking;
     let cancelled = |error| TrackingReport::Cancellation { error, is_final: true };
     let is_cancellation = tracking.cancellation().is_some();
@@ -47,7 +47,7 @@ pub(super) async fn run(
         Ok(report) => report,
         Err(ProviderError::Refused(reason)) if is_cancellation => cancelled(Some(reason)),
         Err(ProviderError::Refused(reason)) => tracking.report(CarrierResult::Refused(reason)),
-        Err(error) => return Err(CallFailure { message: error.to_string(), is_outage: true }),
+        Err(error) => return Err(CallFailure::outage(error)),
     };
     Ok(CallResult::Answered(track(document.id, report)))
 }

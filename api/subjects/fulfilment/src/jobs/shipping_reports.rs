@@ -1,6 +1,6 @@
 //! Turns shipping reports that are due into calls to WeChat.
 
-use std::{fmt::Display, future::pending, time::Duration};
+use std::{future::pending, time::Duration};
 
 use agora_actors::{
     JobResult,
@@ -56,13 +56,19 @@ struct ShippingReporter {
 impl Connector for ShippingReporter {
     fn run<'a>(&'a self, document: &'a Document, now_ms: i64) -> BoxFuture<'a, Result<CallResult, CallFailure>> {
         Box::pin(async move {
-            let report: ShippingReport = document.read().map_err(single_failure)?;
+            let report: ShippingReport = document.read().map_err(CallFailure::single)?;
             let Some(result) = self.call(&report, now_ms).await? else {
                 return Ok(CallResult::Skipped(record(document, &report, ShippingResult::Current, now_ms)));
             };
             let command = record(document, &report, result.clone(), now_ms);
             let ShippingResult::Refused(reason) = result else { return Ok(CallResult::Answered(command)) };
-            Ok(CallResult::Refused(CallRefusal { reason, party: document.id, command: Some(command), can_wait: true }))
+            Ok(CallResult::Refused(CallRefusal {
+                reason,
+                cause: None,
+                party: document.id,
+                command: Some(command),
+                can_wait: true,
+            }))
         })
     }
 
@@ -80,17 +86,17 @@ impl ShippingReporter {
             let apps = wechat_apps(&self.api, &self.api.shop.read_local()?)?;
             Ok((apps.into_iter().find(|app| app.app_id == report.app_id), self.shipped(report)?))
         };
-        let (app, shipped) = read().map_err(|problem| single_failure(problem.detail))?;
-        let trade = shipped.ok_or_else(|| single_failure("the order has no captured payment"))?;
+        let (app, shipped) = read().map_err(|problem| CallFailure::single(problem.detail))?;
+        let trade = shipped.ok_or_else(|| CallFailure::single("the order has no captured payment"))?;
         let Some(app) = app else {
             let reason = format!("the shop has no secret of {}: add the app to the settings of sign-in", report.app_id);
             return Ok(Some(ShippingResult::Refused(reason)));
         };
         match trade.report(&app.client, now_ms).await {
             Ok(()) => Ok(trade.needs_request().then_some(ShippingResult::Current)),
-            Err(SendFailure::Final(reason)) => Ok(Some(ShippingResult::Refused(reason))),
-            Err(SendFailure::Temporary(message)) => Err(CallFailure { message, is_outage: false }),
-            Err(SendFailure::Outage(message)) => Err(CallFailure { message, is_outage: true }),
+            Err(SendFailure::Final(reason)) => Ok(Some(ShippingResult::Refused(reason.text))),
+            Err(SendFailure::Temporary(message)) => Err(CallFailure::single(message)),
+            Err(SendFailure::Outage(message)) => Err(CallFailure::outage(message)),
         }
     }
 
@@ -148,8 +154,4 @@ impl ReportedTrade {
 fn record(document: &Document, report: &ShippingReport, result: ShippingResult, now_ms: i64) -> Command {
     let id = document.id.into();
     Command::Document(ShippingReportAction::Record { id, revision: report.revision, result, now_ms }.request(id))
-}
-
-fn single_failure(error: impl Display) -> CallFailure {
-    CallFailure { message: error.to_string(), is_outage: false }
 }

@@ -8,4 +8,4 @@ mod sending;
 pub use bodies::recipient;
 pub use routes::endpoints;
 pub use sending::{SEND_TIMEOUT, TURN_TIMEOUT, active, send, send_test};
-pub(crate) use sending::{enabled, paused};
+pub(crate) use sending::{enabled, paused, test_problem};

@@ -20,12 +20,12 @@ use agora_api_base::{
     shared::{settings::settings_in, wechat_apps::sign_in_settings},
     state::ApiState,
 };
-use agora_connectors::OutgoingMessage;
+use agora_connectors::{OutgoingMessage, SendReason};
 use agora_domain::{
     Document,
-    document::{DocumentBody, DocumentId, DocumentRequest, ListKey},
+    document::{DocumentBody, DocumentId, DocumentRequest, GUARDS_LEVEL, ListKey},
     id::PrefixedId,
-    messages::Medium,
+    messages::{Medium, MessageFault},
     people::{Permission, Role, Staff, StaffStatus},
 };
 use agora_language::{Language, TextArea};
@@ -36,7 +36,7 @@ use tokio::time::timeout;
 
 use super::{
     bodies::{ChannelTestMessage, NewNotificationChannel, NotificationChannelPatch, recipient},
-    sending::{ChannelClients, is_paused, send_test},
+    sending::{ChannelClients, is_paused, send_test, test_problem},
 };
 
 const ALL: &str = "/api/v2/notification-channels";
@@ -152,14 +152,19 @@ fn check_reader(call: &Call, channel: &NotificationChannel) -> ApiResult<()> {
 }
 
 /// A code for signing in opens an account with its wallet and its gift cards, and leaves no trace of staff.
-fn check_gateway(call: &Call, channel: &NotificationChannel) -> ApiResult<()> {
+/// So a channel that other staff write sends none until an owner allows it.
+fn guard_gateway(call: &Call, channel: &mut NotificationChannel) -> ApiResult<()> {
     if !call.is_staff_below_owner() || !channel.carries(Scene::SignInCode) {
         return Ok(());
     }
-    if sign_in_settings(&call.api.shop.read_local()?)?.sms_countries.is_empty() {
-        return Ok(());
+
+    let view = call.api.shop.read_local()?;
+    if !sign_in_settings(&view)?.sms_countries.is_empty() {
+        let detail = "buyers sign in by SMS, so only an owner can choose its channel: ask one";
+        return Err(Problem::new(Code::Forbidden, detail));
     }
-    Err(Problem::new(Code::Forbidden, "buyers sign in by SMS, so only an owner can choose its channel: ask one"))
+    channel.sign_in_blocked = view.state().feature_level >= GUARDS_LEVEL;
+    Ok(())
 }
 
 /// Returns the e-mail address of the oldest active owner.
@@ -193,9 +198,9 @@ async fn create(
     check_owner(&call, new.medium())?;
     let owner = first_owner(&call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?)?;
     let level = call.api.shop.cluster().journal().feature_level();
-    let channel = new.check(call.api.part::<ChannelClients>(), own_lineage(&call.api)?, level, owner)?;
+    let mut channel = new.check(call.api.part::<ChannelClients>(), own_lineage(&call.api)?, level, owner)?;
     check_reader(&call, &channel)?;
-    check_gateway(&call, &channel)?;
+    guard_gateway(&call, &mut channel)?;
     let written = call.write(DocumentRequest::create(&channel)).await.map_err(explain_second_channel)?;
     Ok(show_written(&call, &written)?.at(documents::location::<NotificationChannel>(&written, ALL)?))
 }
@@ -230,9 +235,9 @@ async fn change(
     let patch_hash = call.secret("notification channel", &patch.fingerprint())?;
     let hashed = DocumentRequest::patch::<NotificationChannel>(document.id, &patch_hash);
     let key = call.key(&hashed.if_version(expected.fingerprint()).into())?;
-    let channel = patch.apply(Check::default(), call.api.part::<ChannelClients>(), channel)?;
+    let mut channel = patch.apply(Check::default(), call.api.part::<ChannelClients>(), channel)?;
     check_reader(&call, &channel)?;
-    check_gateway(&call, &channel)?;
+    guard_gateway(&call, &mut channel)?;
     let put = DocumentRequest::put(document.id, &channel).if_version(expected.choose(document.version));
     let written = call.write_under(key, put).await.map_err(explain_second_channel)?;
     show_written(&call, &written)
@@ -280,10 +285,11 @@ async fn check(
     let message = test_message(&channel, given, shop_name, call.api.languages().get(language), call.api.new_trace())?;
     match timeout(CHECK_TIMEOUT, send_test(&call.api, &channel, &message)).await {
         Ok(Ok((receipt, delivered))) => Ok(Json::new(&NotificationChannelCheck { accepted: true, receipt, delivered })),
-        Ok(Err(failure)) => Err(Problem::new(Code::ProviderError, failure.to_string())),
+        Ok(Err(failure)) => Err(test_problem(Code::ProviderError, failure.reason())),
         Err(_) => {
             let detail = format!("no response within {CHECK_TIMEOUT:?}: check the address, and the node's firewall");
-            Err(Problem::new(Code::ProviderUnavailable, detail))
+            let reason = SendReason { text: detail, fault: Some(MessageFault::Unreachable) };
+            Err(test_problem(Code::ProviderUnavailable, &reason))
         }
     }
 }

@@ -8,18 +8,19 @@ use agora_api_base::{
     kinds::{ChannelAction, ChannelStatus, NotificationChannel},
     parts::Part,
     paused::PausedWork,
-    response::problem::ApiResult,
+    response::problem::{ApiResult, Code, Details, Problem},
     shared::alipay_app::alipay_app,
     state::ApiState,
     vault::KeyVault,
 };
-use agora_connectors::{MessageClient, MessageNetwork, OutgoingMessage, ProviderKeys, SendFailure};
+use agora_connectors::{MessageClient, MessageNetwork, OutgoingMessage, ProviderKeys, SendFailure, SendReason};
 use agora_domain::{
     Uid,
     document::{DocumentRequest, ListKey},
-    messages::ChannelService,
+    messages::{ChannelService, MessageFault},
 };
 use parking_lot::Mutex;
+use serde_json::json;
 use tokio::time::{Instant, timeout, timeout_at};
 
 /// Maximum time for which [`send`] waits for a free connection.
@@ -76,7 +77,7 @@ impl ChannelClients {
         }
         let unreadable = || {
             let text = "cannot read the channel's secrets: enter them again, or restore the previous keys.peer";
-            SendFailure::Outage(text.into())
+            SendFailure::Outage(text.into()).because(MessageFault::SecretUnreadable)
         };
         let secrets = self.vault.decrypt(&channel.encrypted_keys).ok_or_else(unreadable)?;
         let client = connect(channel, secrets, &self.network)?;
@@ -96,7 +97,7 @@ fn connect(
     keys.0.extend(channel.settings.clone());
     MessageClient::new(channel.service, &keys, network).map(Arc::new).map_err(|faults| {
         let faults: Vec<_> = faults.iter().map(|fault| format!("{}: {}", fault.field, fault.message)).collect();
-        SendFailure::Outage(faults.join("; "))
+        SendFailure::Outage(faults.join("; ").into())
     })
 }
 
@@ -147,13 +148,19 @@ pub async fn send(
     message: &OutgoingMessage,
 ) -> Result<String, SendFailure> {
     if is_paused(api, channel) {
-        return Err(SendFailure::Outage("the shop was restored from a backup: resume this channel first".into()));
+        return Err(SendFailure::Outage("the shop was restored from a backup: resume this channel first".into())
+            .because(MessageFault::Restored));
     }
     let client = api.part::<ChannelClients>().get(api, channel)?;
-    let busy = |_| SendFailure::Outage("the service did not respond to earlier messages".into());
+    let busy = |_| {
+        SendFailure::Outage("the service did not respond to earlier messages".into()).because(MessageFault::Unreachable)
+    };
     let _turn = timeout(TURN_TIMEOUT, client.turn()).await.map_err(busy)?;
 
-    let late = |_| SendFailure::Outage(format!("the service did not respond within {} s", SEND_TIMEOUT.as_secs()));
+    let late = |_| {
+        SendFailure::Outage(format!("the service did not respond within {} s", SEND_TIMEOUT.as_secs()).into())
+            .because(MessageFault::Unreachable)
+    };
     timeout(SEND_TIMEOUT, client.send(message, api.shop.wall_ms())).await.map_err(late)?
 }
 
@@ -172,6 +179,15 @@ pub async fn send_test(
     let client = api.part::<ChannelClients>().get(api, channel)?;
     let report = timeout_at(deadline, client.await_delivery(message, &receipt, api.shop.wall_ms())).await;
     Ok((receipt, report.unwrap_or(Ok(false))?))
+}
+
+/// Returns the answer to a test that has failed.
+pub(crate) fn test_problem(code: Code, reason: &SendReason) -> Box<Problem> {
+    let problem = Problem::new(code, reason.text.clone());
+    match reason.fault {
+        Some(fault) => problem.with(Details::Coded(json!({"reason": fault}))),
+        None => problem,
+    }
 }
 
 pub(super) fn is_paused(api: &ApiState, channel: &NotificationChannel) -> bool {

@@ -8,7 +8,7 @@ use std::time::Duration;
 use agora_actors::ReadView;
 use agora_api_base::{
     documents::own_writes::{accepted, write_once},
-    kinds::{Notification, NotificationAction, NotificationChannel, Scene},
+    kinds::{Notification, NotificationChannel, Scene},
     response::problem::ApiResult,
     state::ApiState,
 };
@@ -16,10 +16,12 @@ use agora_domain::{
     Command, Document, Uid,
     calls::CallAttempts,
     document::{DocumentId, DocumentRequest},
+    messages::MessageFault,
     time::Timestamp,
 };
 use tokio::time::Instant;
 
+use super::sender::dropping;
 use crate::{
     missed::{INHERITED, OUTDATED, is_outdated},
     recipients::is_robot,
@@ -47,7 +49,7 @@ pub(super) async fn release(api: &ApiState, enabled: &[(Uid, NotificationChannel
         for document in &page {
             let message: Notification = document.read()?;
             if active.iter().any(|(id, channel)| takes_over(*id, channel, &message)) {
-                requests.extend(replacement(&view, document, message, lineage, api.shop.wall_ms())?);
+                requests.extend(replacement(api, &view, document, message, lineage)?);
             }
         }
         drop(view);
@@ -73,20 +75,21 @@ fn takes_over(id: Uid, channel: &NotificationChannel, message: &Notification) ->
 /// Returns the requests that replace a held message by a due one. The removal names its version, so
 /// a message that was erased meanwhile does not return.
 fn replacement(
+    api: &ApiState,
     view: &ReadView,
     document: &Document,
     message: Notification,
     lineage: u128,
-    now_ms: i64,
 ) -> ApiResult<Vec<DocumentRequest>> {
-    let dropped = |reason: &str| Ok(vec![NotificationAction::Dropped { reason: reason.into() }.on(document.id)]);
+    let now_ms = api.shop.wall_ms();
+    let dropped = |fault, reason| Ok(vec![dropping(api, document.id, Some(fault), reason)]);
     if !message.is_of_lineage(lineage) {
-        return dropped(INHERITED);
+        return dropped(MessageFault::CreatedBeforeRestore, INHERITED);
     }
 
     let is_old_alert = message.scene == Scene::OpsAlert && message.is_late(now_ms);
     if is_old_alert || is_outdated(view, document.id, &message)? {
-        return dropped(OUTDATED);
+        return dropped(MessageFault::Outdated, OUTDATED);
     }
 
     let send_ms = message.send_at.ms().max(now_ms);

@@ -10,21 +10,21 @@ use std::{
 
 use agora_actors::{
     BoxFuture, ReadView,
-    external::{CallFailure, CallRefusal, CallResult, Connector, LaneConfig},
+    external::{CallCause, CallFailure, CallRefusal, CallResult, Connector, LaneConfig},
 };
 use agora_api_base::{
     kinds::{MessageRecipient, Notification, NotificationAction, NotificationChannel, RecipientAction, Scene},
-    response::problem::ApiResult,
+    response::problem::{ApiResult, Code, Problem},
     shared::{gift_codes::UNCONFIRMED_ADDRESS, settings::settings_in},
     state::ApiState,
 };
-use agora_connectors::{MessageClient, OutgoingMessage, SendFailure};
+use agora_connectors::{MessageClient, OutgoingMessage, SendFailure, SendReason};
 use agora_domain::{
     Command, Document, Uid,
     calls::FAILURES_MAX,
-    document::{DocumentId, DocumentRequest},
+    document::{DocumentId, DocumentRequest, GUARDS_LEVEL},
     id::PrefixedId,
-    messages::Medium,
+    messages::{Medium, MessageFault},
     shop::ShopLanguage,
 };
 
@@ -70,8 +70,6 @@ const COMBINED_BYTES_MAX: usize = 1_800;
 const FINAL_WAIT_MS: i64 = 2 * 60 * 60 * 1_000;
 /// Period in which a robot accepts a limited number of messages, in milliseconds.
 const ROBOT_LIMIT_MS: i64 = 60 * 1_000;
-/// The failures that are not recorded. The lane tries their messages again after a pause.
-const UNCOUNTED: [&str; 2] = [NO_ROBOT, NO_CHANNEL];
 const NO_ROBOT: &str = "messages wait, because their robot accepts none: the log of messages has its error";
 const NO_CHANNEL: &str = "messages wait, because their medium has no active channel";
 
@@ -110,6 +108,7 @@ struct ReadyMessage {
     /// Further alerts that it contains.
     combined: Vec<Uid>,
     used_consent: Option<DocumentRequest>,
+    released_card: Option<DocumentRequest>,
     /// The code for signing in that it contains, or an empty text.
     code: String,
 }
@@ -124,10 +123,10 @@ enum SendPlan {
 
 impl MessageSender {
     fn plan(&self, view: &ReadView, id: Uid, message: &Notification, now_ms: i64) -> ApiResult<SendPlan> {
-        let dropped = |reason: &str| Ok(SendPlan::Skip(NotificationAction::Dropped { reason: reason.into() }.on(id)));
+        let dropped = |fault, reason: &str| Ok(SendPlan::Skip(dropping(&self.api, id, fault, reason)));
         if is_needless(view, message, now_ms)? {
             if message.scene != Scene::OrderReminder || message.resend_of.is_some() {
-                return dropped(NOT_DUE);
+                return dropped(Some(MessageFault::Outdated), NOT_DUE);
             }
             // Most orders are paid in time, and their reminders would fill the log.
             return Ok(SendPlan::Skip(DocumentRequest::remove::<Notification>(id)));
@@ -135,54 +134,55 @@ impl MessageSender {
         let is_inherited = self.api.lineage().is_none_or(|lineage| !message.is_of_lineage(lineage));
         // The buyer may have paid in the lost history.
         if is_inherited && (can_demand(message.scene) || !is_planned_after_restore(view, message)?) {
-            return dropped(INHERITED);
+            return dropped(Some(MessageFault::CreatedBeforeRestore), INHERITED);
         }
         let is_restock = message.scene == Scene::StockBack;
-        let dropped = |reason: &str| -> ApiResult<SendPlan> {
+        let dropped = |fault, reason: &str| -> ApiResult<SendPlan> {
             let Some(reopening) = (if is_restock { restock::mail::reopening(view, message)? } else { None }) else {
-                return dropped(reason);
+                return dropped(fault, reason);
             };
-            Ok(SendPlan::Postpone(vec![NotificationAction::Dropped { reason: reason.into() }.on(id), reopening]))
+            Ok(SendPlan::Postpone(vec![dropping(&self.api, id, fault, reason), reopening]))
         };
         if is_restock && let Some(reason) = restock::mail::obstacle(&self.api, view, message)? {
-            return dropped(reason);
+            return dropped(None, reason);
         }
         if message.is_late(now_ms) {
-            return dropped(LATE);
+            return dropped(Some(MessageFault::Late), LATE);
         }
         let Some((channel_id, channel)) = channel_of(&self.api, view, message)? else {
             let has_channel = channels::active(&self.api, view)?.iter().any(|(_, one)| one.medium == message.medium);
             if has_channel || is_robot(message.medium) {
-                return dropped("no active channel carries it");
+                return dropped(Some(MessageFault::NoChannel), "no active channel carries it");
             }
             return Ok(SendPlan::AwaitChannel);
         };
         let recipient = address_of(view, message)?.unwrap_or_default();
         if recipient.is_empty() && !is_robot(message.medium) {
-            return dropped("the recipient has no address");
+            return dropped(Some(MessageFault::NoAddress), "the recipient has no address");
         }
         if gift_cards::is_withheld(view, message)? {
-            return dropped(UNCONFIRMED_ADDRESS);
+            let ended = dropping(&self.api, id, Some(MessageFault::AddressUnconfirmed), UNCONFIRMED_ADDRESS);
+            return Ok(SendPlan::Postpone([ended].into_iter().chain(gift_cards::mark(view, message, true)?).collect()));
         }
         let is_advertising = message.scene.is_advertising() && message.medium == Medium::Email;
         if is_advertising && newsletter::has_declined(view, &recipient)? {
-            return dropped("its recipient has declined offers");
+            return dropped(None, "its recipient has declined offers");
         }
         if !self.unpaid.admit(view, message, &recipient, now_ms)? {
             if let Some(requests) = postponement(view, id, message, now_ms)? {
                 return Ok(SendPlan::Postpone(requests));
             }
-            return dropped("its recipient has had messages about too many unpaid orders in this hour");
+            return dropped(None, "its recipient has had messages about too many unpaid orders in this hour");
         }
         let language = language_of(&self.api, view, message)?;
         if !templates::can_render(&self.api, view, message.scene, message.medium, language)? {
-            return dropped("its scene has no template for this medium");
+            return dropped(Some(MessageFault::NoTemplate), "its scene has no template for this medium");
         }
         let Some(mut variables) = facts(&self.api, view, message, language)? else {
-            return dropped(OUTDATED);
+            return dropped(Some(MessageFault::Outdated), OUTDATED);
         };
         if !UnprovenSms::admit(&self.api, view, id, message, &recipient, now_ms)? {
-            return dropped(OVER_SMS_LIMIT);
+            return dropped(None, OVER_SMS_LIMIT);
         }
         variables.stop_link = is_restock.then(|| restock::mail::stop_link(&self.api, &recipient, language));
         let mut unsubscribe_url = None;
@@ -203,7 +203,10 @@ impl MessageSender {
             let stored = view.content::<MessageRecipient>(recipient)?.unwrap_or_default();
             let consents = stored.consents_in(message.medium);
             let Some(template_id) = outgoing.template_id.clone().filter(|id| consents.contains_key(id)) else {
-                return dropped("the customer has not agreed to a message of this template");
+                return dropped(
+                    Some(MessageFault::NoConsent),
+                    "the customer has not agreed to a message of this template",
+                );
             };
 
             let used = match message.medium {
@@ -212,8 +215,10 @@ impl MessageSender {
             };
             used_consent = Some(DocumentRequest::perform::<MessageRecipient>(recipient, &used));
         }
+        let released_card = gift_cards::mark(view, message, false)?;
         let (combined, code) = (Vec::new(), variables.code);
-        let ready = ReadyMessage { channel_id, channel, language, outgoing, combined, used_consent, code };
+        let ready =
+            ReadyMessage { channel_id, channel, language, outgoing, combined, used_consent, released_card, code };
         Ok(SendPlan::Send(Box::new(ready)))
     }
 
@@ -242,26 +247,31 @@ impl MessageSender {
     }
 
     async fn send(&self, document: &Document, now_ms: i64) -> Result<CallResult, CallFailure> {
-        let own_failure = |message: String| CallFailure { message, is_outage: false };
-        let message: Notification = document.read().map_err(|error| own_failure(error.to_string()))?;
+        let message: Notification = document.read().map_err(CallFailure::single)?;
         let plan = self.prepare(document.id, &message, now_ms);
-        let mut ready = match plan.map_err(|problem| own_failure(problem.detail.to_string()))? {
+        let mut ready = match plan.map_err(|problem| unprepared(&problem))? {
             SendPlan::Skip(request) => return Ok(CallResult::Skipped(Command::Document(request))),
-            SendPlan::AwaitChannel => return Err(own_failure(NO_CHANNEL.to_owned())),
+            SendPlan::AwaitChannel => return Err(waiting(NO_CHANNEL)),
             SendPlan::Postpone(requests) => return Ok(CallResult::Skipped(Command::Documents(requests))),
             SendPlan::Send(ready) => *ready,
         };
-        let refused_for_good = |reason| Command::Document(NotificationAction::Refused { reason }.on(document.id));
-        if let Err(fault) = MessageClient::check_message(ready.channel.service, &ready.outgoing) {
-            return Ok(CallResult::Skipped(refused_for_good(fault.to_string())));
+        let refused_for_good = |reason: SendReason| {
+            let fault = storable(&self.api, reason.fault);
+            Command::Document(NotificationAction::Refused { reason: reason.text, fault }.on(document.id))
+        };
+        if let Err(failure) = MessageClient::check_message(ready.channel.service, &ready.outgoing) {
+            return Ok(CallResult::Skipped(refused_for_good(failure.reason().clone())));
         }
 
         let files = attachments(&self.api, &message).await;
-        ready.outgoing.attachments = files.map_err(|problem| own_failure(problem.detail.to_string()))?;
+        ready.outgoing.attachments = files.map_err(|problem| CallFailure::single(problem.detail))?;
 
         let party =
             if is_robot(message.medium) { document.id } else { Uid::hash_of(ready.outgoing.recipient.as_bytes()) };
-        let refusal = |reason, command, can_wait| CallResult::Refused(CallRefusal { reason, party, command, can_wait });
+        let refusal = |reason: SendReason, command, can_wait| {
+            let cause = reason.fault.map(CallCause::Message);
+            CallResult::Refused(CallRefusal { reason: reason.text, cause, party, command, can_wait })
+        };
         let result = channels::send(&self.api, &ready.channel, &ready.outgoing).await;
         match result.map_err(|failure| without_secrets(failure, &ready)) {
             Ok(receipt) => {
@@ -274,7 +284,8 @@ impl MessageSender {
                     receipt,
                 };
                 let all = [document.id].into_iter().chain(ready.combined).map(|id| sent.on(id));
-                Ok(CallResult::Answered(Command::Documents(all.chain(ready.used_consent).collect())))
+                let all = all.chain(ready.used_consent).chain(ready.released_card);
+                Ok(CallResult::Answered(Command::Documents(all.collect())))
             }
             // The service has accepted others while this one waited, so it has no outage.
             Err(SendFailure::Final(reason))
@@ -289,25 +300,30 @@ impl MessageSender {
                 Ok(refusal(reason.clone(), Some(refused_for_good(reason)), can_wait))
             }
             Err(SendFailure::Temporary(reason)) => {
-                let counted = self.counts_failure(&message).then(|| failure(document.id, reason.clone(), now_ms));
+                let counted = self.counts_failure(&message).then(|| self.failure(document.id, reason.clone(), now_ms));
                 Ok(refusal(reason, counted, true))
             }
             // The robots of a medium share a breaker, but not their outages, so these never open it.
             Err(SendFailure::Outage(reason)) if is_robot(message.medium) => {
                 let may_be_throttled = self.has_accepted_since(now_ms - ROBOT_LIMIT_MS);
                 if may_be_throttled {
-                    return Err(own_failure(if is_last_attempt(&message) { NO_ROBOT.to_owned() } else { reason }));
+                    return Err(if is_last_attempt(&message) { waiting(NO_ROBOT) } else { single(reason) });
                 }
 
-                let counted = (!is_last_attempt(&message)).then(|| failure(document.id, reason.clone(), now_ms));
+                let counted = (!is_last_attempt(&message)).then(|| self.failure(document.id, reason.clone(), now_ms));
                 Ok(refusal(reason, counted, false))
             }
             // A lane records nothing during a known outage. Once is needed, so that staff hear of it.
             Err(SendFailure::Outage(reason)) if has_become_overdue(&message, now_ms) => {
-                Ok(CallResult::Skipped(failure(document.id, reason, now_ms)))
+                Ok(CallResult::Skipped(self.failure(document.id, reason, now_ms)))
             }
-            Err(SendFailure::Outage(reason)) => Err(CallFailure { message: reason, is_outage: true }),
+            Err(SendFailure::Outage(reason)) => Err(CallFailure { is_outage: true, ..single(reason) }),
         }
+    }
+
+    fn failure(&self, id: Uid, reason: SendReason, now_ms: i64) -> Command {
+        let fault = storable(&self.api, reason.fault);
+        Command::Document(NotificationAction::Failed { id: id.into(), error: reason.text, now_ms, fault }.on(id))
     }
 
     fn has_accepted_since(&self, time_ms: i64) -> bool {
@@ -335,9 +351,10 @@ impl Connector for MessageSender {
         let counts = if failed.is_outage {
             message.calls.counts_outage(now_ms) && self.counts_failure(&message)
         } else {
-            !UNCOUNTED.contains(&failed.message.as_str())
+            failed.cause != Some(CallCause::Waiting)
         };
-        counts.then(|| failure(document.id, failed.message, now_ms))
+        let fault = if let Some(CallCause::Message(fault)) = failed.cause { Some(fault) } else { None };
+        counts.then(|| self.failure(document.id, SendReason { text: failed.message, fault }, now_ms))
     }
 }
 
@@ -351,13 +368,32 @@ fn is_planned_after_restore(view: &ReadView, message: &Notification) -> ApiResul
 fn without_secrets(mut failure: SendFailure, sent: &ReadyMessage) -> SendFailure {
     let (SendFailure::Final(reason) | SendFailure::Temporary(reason) | SendFailure::Outage(reason)) = &mut failure;
     for secret in [&sent.code, &sent.outgoing.recipient].into_iter().filter(|secret| !secret.is_empty()) {
-        *reason = reason.replace(secret.as_str(), "***");
+        reason.text = reason.text.replace(secret.as_str(), "***");
     }
     failure
 }
 
-fn failure(id: Uid, error: String, now_ms: i64) -> Command {
-    Command::Document(NotificationAction::Failed { id: id.into(), error, now_ms }.on(id))
+/// Nodes of release 0.9 cannot read a notification with a fault.
+fn storable(api: &ApiState, fault: Option<MessageFault>) -> Option<MessageFault> {
+    fault.filter(|_| api.shop.cluster().journal().feature_level() >= GUARDS_LEVEL)
+}
+
+pub(super) fn dropping(api: &ApiState, id: Uid, fault: Option<MessageFault>, reason: &str) -> DocumentRequest {
+    NotificationAction::Dropped { reason: reason.into(), fault: storable(api, fault) }.on(id)
+}
+
+fn single(reason: SendReason) -> CallFailure {
+    CallFailure { cause: reason.fault.map(CallCause::Message), ..CallFailure::single(reason.text) }
+}
+
+fn waiting(message: &str) -> CallFailure {
+    CallFailure { cause: Some(CallCause::Waiting), ..CallFailure::single(message) }
+}
+
+/// A plan renders only messages that have a template, so one that is not deliverable lacks its link.
+fn unprepared(problem: &Problem) -> CallFailure {
+    let fault = (problem.code == Code::NotDeliverable).then_some(MessageFault::NoPublicUrl);
+    single(SendReason { text: problem.detail.to_string(), fault })
 }
 
 fn is_last_attempt(message: &Notification) -> bool {

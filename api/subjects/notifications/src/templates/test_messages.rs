@@ -127,9 +127,9 @@ pub(super) async fn send_test(
     call.api.part::<TemplateTestTimes>().count(Instant::now())?;
     match channels::send_test(&call.api, &channel, &message).await {
         Ok((receipt, delivered)) => Ok(Json::new(&TemplateTestResult { receipt, delivered })),
-        Err(SendFailure::Final(reason)) => Err(Problem::new(Code::ProviderError, reason)),
+        Err(SendFailure::Final(reason)) => Err(channels::test_problem(Code::ProviderError, &reason)),
         Err(SendFailure::Temporary(reason) | SendFailure::Outage(reason)) => {
-            Err(Problem::new(Code::ProviderUnavailable, reason))
+            Err(channels::test_problem(Code::ProviderUnavailable, &reason))
         }
     }
 }

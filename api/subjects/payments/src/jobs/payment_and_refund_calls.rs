@@ -1,10 +1,10 @@
 //! Turns payments and refunds that are due into calls to their provider.
 
-use std::{fmt::Display, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 
 use agora_actors::{
     ReadView,
-    external::{CallFailure, CallRefusal, CallResult, Connector, LaneConfig},
+    external::{CallCause, CallFailure, CallRefusal, CallResult, Connector, LaneConfig},
 };
 use agora_api_base::{kinds::BackupChange, state::ApiState};
 use agora_api_providers::registry::{ProviderRegistry, payment_provider};
@@ -43,8 +43,6 @@ const UNCOMMITTED_MAX: usize = 2_048;
 const CALL_TIMEOUT: Duration = Duration::from_secs(10);
 /// Maximum time for a call to PayPal, whose query can take five requests.
 const PAYPAL_TIMEOUT: Duration = Duration::from_secs(30);
-/// The beginning of the error of a search for reversals. It is repeated for as long as after an outage.
-const SEARCH_FAILED: &str = "the payment is confirmed, but its refunds and disputes cannot be read";
 
 pub(super) fn start_lane(api: &ApiState, method: PaymentMethod) {
     if let Some(number) = method.lane() {
@@ -82,8 +80,8 @@ impl Connector for PaymentConnector {
         if document.kind == Withdrawal::KIND.number {
             return failed_withdrawal(document, failure, now_ms);
         }
-        let CallFailure { message: error, is_outage } = failure;
-        let can_wait = is_outage || error.starts_with(SEARCH_FAILED);
+        let CallFailure { message: error, is_outage, cause } = failure;
+        let can_wait = is_outage || cause == Some(CallCause::PartialOutage);
         let counts = |calls: &CallAttempts| !can_wait || calls.counts_outage(now_ms);
         if let Ok(payment) = document.read::<Payment>() {
             let report = PaymentCommand::Report { payment: document.id, report: PaymentReport::CallFailed { error } };
@@ -99,7 +97,7 @@ impl Connector for PaymentConnector {
 
 impl PaymentConnector {
     async fn call_for_payment(&self, document: &Document, now_ms: i64) -> Result<Command, CallFailure> {
-        let payment: Payment = document.read().map_err(single_failure)?;
+        let payment: Payment = document.read().map_err(CallFailure::single)?;
         let is_start = payment.next_call() == PaymentCall::Create;
         let mut counted = is_start.then(|| PaymentStart::begin(&self.api, payment.provider));
         let provider = self.provider(&payment)?;
@@ -129,7 +127,7 @@ impl PaymentConnector {
         if payment.status.is_captured() || !reversals.is_empty() {
             let capture = Some(report).filter(|_| !payment.status.is_captured());
             let recorded = record_reversals(&self.api, document.id, capture, reversals, Instant::now() + CALL_TIMEOUT);
-            Box::pin(recorded).await.map_err(|problem| single_failure(problem.detail))?;
+            Box::pin(recorded).await.map_err(|problem| CallFailure::single(problem.detail))?;
             return Ok(Command::Reversal(Box::new(ReversalRequest::Queried {
                 payment: document.id,
                 scheduled: payment.calls.next_at,
@@ -171,17 +169,18 @@ impl PaymentConnector {
 
         if !payment.status.is_captured() {
             let recorded = record_capture(&self.api, id, answer.report, Instant::now() + CALL_TIMEOUT);
-            Box::pin(recorded).await.map_err(|problem| single_failure(problem.detail))?;
+            Box::pin(recorded).await.map_err(|problem| CallFailure::single(problem.detail))?;
         }
-        Err(single_failure(format!("{SEARCH_FAILED}: {reason}")))
+        let message = format!("the payment is confirmed, but its refunds and disputes cannot be read: {reason}");
+        Err(CallFailure { cause: Some(CallCause::PartialOutage), ..CallFailure::single(message) })
     }
 
     async fn call_for_refund(&self, document: &Document, now_ms: i64) -> Result<Command, CallFailure> {
-        let refund: Refund = document.read().map_err(single_failure)?;
-        let no_payment = || single_failure("the refund is due, but names no payment to refund");
+        let refund: Refund = document.read().map_err(CallFailure::single)?;
+        let no_payment = || CallFailure::single("the refund is due, but names no payment to refund");
         let (next_call, payout) = refund.next_call().ok_or_else(no_payment)?;
         let payment_id = payout.payment_id.ok_or_else(no_payment)?.uid();
-        let payment: Payment = self.view()?.content(payment_id).map_err(single_failure)?.ok_or_else(no_payment)?;
+        let payment: Payment = self.view()?.content(payment_id).map_err(CallFailure::single)?.ok_or_else(no_payment)?;
         if refund.unsent_payout().is_some()
             && payout.check(&payment, self.has_reversal(&payment, Reversal::blocks_refunds)?).is_some()
         {
@@ -222,7 +221,7 @@ impl PaymentConnector {
     }
 
     fn precedes_restore(&self, id: Uid) -> Result<bool, CallFailure> {
-        let latest = self.view()?.latest::<BackupChange>(BackupChange::RESTORES).map_err(single_failure)?;
+        let latest = self.view()?.latest::<BackupChange>(BackupChange::RESTORES).map_err(CallFailure::single)?;
         Ok(latest.is_some_and(|(restore, _)| (id.reign(), id) < (restore.reign(), restore)))
     }
 
@@ -230,13 +229,13 @@ impl PaymentConnector {
         if payment.provider != PaymentMethod::Paypal {
             return Ok(None);
         }
-        let order = self.view()?.order(payment.order_id).map_err(single_failure)?;
+        let order = self.view()?.order(payment.order_id).map_err(CallFailure::single)?;
         Ok(order.and_then(|order| order.address().cloned()))
     }
 
     fn has_reversal(&self, payment: &Payment, is_meant: impl Fn(&Reversal) -> bool) -> Result<bool, CallFailure> {
         for id in &payment.reversal_ids {
-            let reversal = self.view()?.content::<Reversal>(id.uid()).map_err(single_failure)?;
+            let reversal = self.view()?.content::<Reversal>(id.uid()).map_err(CallFailure::single)?;
             if reversal.as_ref().is_some_and(&is_meant) {
                 return Ok(true);
             }
@@ -245,15 +244,15 @@ impl PaymentConnector {
     }
 
     fn view(&self) -> Result<ReadView, CallFailure> {
-        self.api.shop.read_local().map_err(single_failure)
+        self.api.shop.read_local().map_err(CallFailure::single)
     }
 
     fn provider(&self, payment: &Payment) -> Result<Arc<dyn PaymentProvider>, CallFailure> {
         let account = payment.provider_account_id.map(PrefixedId::uid);
         let provider = payment_provider(&self.api, &self.view()?, payment.provider, account);
         provider.map_err(|problem| CallFailure {
-            message: problem.detail.into_owned(),
             is_outage: self.has_active_account(payment),
+            ..CallFailure::single(problem.detail)
         })
     }
 
@@ -263,7 +262,7 @@ impl PaymentConnector {
             ProviderError::Keys(_) => self.has_active_account(payment),
             ProviderError::Refused(_) => false,
         };
-        CallFailure { message: error.to_string(), is_outage }
+        CallFailure { is_outage, ..CallFailure::single(error) }
     }
 
     /// Bad keys of the active account are an outage, so all calls resume when they are corrected.
@@ -296,13 +295,9 @@ fn judged(document: &Document, command: Command) -> CallResult {
     };
 
     let party = document.read::<Payment>().map_or(document.id, |payment| payment.order_id.0);
-    CallResult::Refused(CallRefusal { reason, party, command: Some(command), can_wait: false })
+    CallResult::Refused(CallRefusal { reason, cause: None, party, command: Some(command), can_wait: false })
 }
 
 fn sends_nothing(refund: &Document) -> bool {
     refund.read::<Refund>().is_ok_and(|refund| refund.next_call().is_some_and(|(_, payout)| payout.sent().minor == 0))
-}
-
-fn single_failure(error: impl Display) -> CallFailure {
-    CallFailure { message: error.to_string(), is_outage: false }
 }

@@ -23,13 +23,13 @@ pub(super) async fn call_for_withdrawal(
     document: &Document,
     now_ms: i64,
 ) -> Result<CallResult, CallFailure> {
-    let single = |message: String| CallFailure { message, is_outage: false };
+    let single = |message: String| CallFailure::single(message);
     let withdrawal: Withdrawal = document.read().map_err(|error| single(error.to_string()))?;
     let report = match prepare(api, &withdrawal).map_err(|problem| single(problem.detail.into_owned()))? {
         None => PayoutReport::Postponed,
         Some((provider, transfer)) => provider.transfer(&transfer, now_ms).await.map_err(|error| CallFailure {
             is_outage: matches!(error, ProviderError::Unavailable(_)),
-            message: error.to_string(),
+            ..CallFailure::single(error)
         })?,
     };
 
@@ -38,7 +38,7 @@ pub(super) async fn call_for_withdrawal(
         PayoutReport::Postponed => CallResult::Skipped(command),
         PayoutReport::Failed { reason } => {
             let party = withdrawal.agent_id.uid();
-            CallResult::Refused(CallRefusal { reason, party, command: Some(command), can_wait: false })
+            CallResult::Refused(CallRefusal { reason, cause: None, party, command: Some(command), can_wait: false })
         }
         _ => CallResult::Answered(command),
     })
