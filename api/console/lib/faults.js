@@ -57,11 +57,10 @@ export function fieldFault({ pointer = '', message, key, values = {} }, value) {
 /**
  * Returns why the shop rejected a request, with the values that it compared. Nothing if the general
  * message of the code says it all.
- * @param {{ code?: string, detail?: string, details?: any }} body
+ * @param {{ code?: string, details?: any }} body
  */
-export function rejection({ code, detail, details = {} }) {
-  if (detail === 'the order no longer waits for this payment')
-    return t('This payment is no longer due, so the buyer isn’t asked for it again.');
+export function rejection({ code, details = {} }) {
+  if (details.reason === 'PAYMENT_NOT_DUE') return t('This payment is no longer due, so the buyer isn’t asked for it again.');
   if (details.has_other_tax) return t('These goods would need another tax. Place a new order for them.');
   if (code === 'QUANTITY_EXCEEDED' && 'reserved' in details)
     return t('More units are reserved than you counted. Cancel or move their orders first.');
@@ -74,7 +73,7 @@ export function rejection({ code, detail, details = {} }) {
   if (details.reason === 'SALE_ENDED') return t('The sale would already be over. Choose a later end.');
   if (code === 'PARENT_CYCLE' && /^agt_/.test(details.id)) return t('An agent can’t be moved below its own team');
   if (code === 'AGENT_ALREADY_BOUND' && details.agent_id) return t('This customer is already an agent, or has applied');
-  if (detail?.startsWith('a guest cannot have a')) return t('A guest can have neither a tier nor an agent');
+  if (code === 'INVALID_TRANSITION' && details.reason === 'GUEST') return t('A guest can have neither a tier nor an agent');
   if (code === 'AGENT_STOCK_SHORTAGE')
     return 'reserved' in details
       ? t('Open deliveries have {n}. Ship or cancel them first.', { n: details.reserved })
@@ -114,12 +113,12 @@ export function rejection({ code, detail, details = {} }) {
       waived: money(details.waived),
       max: money(details.max),
     });
-  if (code === 'DUPLICATE_EXTERNAL_ID' && /^acc_/.test(details.existing_id) && detail?.includes('e-mail'))
-    return t('Another customer has this e-mail address');
-  if (detail?.startsWith('none of the orders waits for a parcel'))
+  if (details.reason === 'EMAIL_TAKEN') return t('Another customer has this e-mail address');
+  if (details.reason === 'NOTHING_TO_SHIP')
     return t('Nothing can be shipped now. The items have been shipped, or wait for a refund or an after-sales decision.');
-  if (detail?.startsWith('the buyer has no e-mail address')) return t('The customer has no e-mail address, or is blocked');
-  if (detail?.startsWith('gift cards without a usable code'))
+  if (code === 'INVALID_TRANSITION' && details.reason === 'NO_ADDRESS')
+    return t('The customer has no e-mail address, or is blocked');
+  if (code === 'MAIL_UNAVAILABLE' && details.reason === 'GIFT_CODES')
     return t(
       'Some of these gift cards get a new code by e-mail. First set up e-mail and the public address of the shop, then import the file again.',
     );
@@ -148,8 +147,7 @@ export function rejection({ code, detail, details = {} }) {
   if (code === 'IN_USE' && details.id) return inUse(details.id);
   if (details.repaired_check_id) return t('Another repair has changed the stock. Start a new check.');
   if (code === 'INVALID_TRANSITION' && details.product_id) return t('Publish the product first');
-  if (code === 'INVALID_TRANSITION' && /invoice|fapiao|numbers that were issued/.test(detail ?? ''))
-    return invoiceRefusals()[details.reason];
+  if (code === 'INVALID_TRANSITION') return invoiceRefusals()[details.reason];
 }
 
 /** @returns {Record<string, string>} */

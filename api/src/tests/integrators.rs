@@ -275,7 +275,7 @@ async fn a_created_customer_signs_in_and_neither_sees_nor_sets_annotations() {
     let customer = bench.write(post(CUSTOMERS, new.clone())).await.expect(201);
     assert_eq!((&customer["tags"], &customer["imported"]), (&json!(["trade"]), &Value::Null));
     let refused = bench.write(post(CUSTOMERS, new)).await.problem(409, "DUPLICATE_EXTERNAL_ID");
-    assert_eq!(refused["details"], json!({"existing_id": customer["id"]}));
+    assert_eq!(refused["details"], json!({"existing_id": customer["id"], "reason": "EMAIL_TAKEN"}));
     assert!(!refused.to_string().contains("registered:"), "{refused}");
     let (account, own) = (text(&customer["id"]), json!({"external_id": "SO-1", "metadata": {"risk": "high"}}));
     let placed = bench.write(order_with(&account, &sku, own.clone())).await.expect(201);

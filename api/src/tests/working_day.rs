@@ -118,6 +118,20 @@ async fn a_slip_before_shipping_has_the_note_and_only_what_is_left() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn refusals_that_share_a_code_name_their_reason() {
+    let desk = Desk::start().await;
+    let unpaid = text(&desk.post("orders", desk.purchase(1)).await.expect(201)["order_no"]);
+    let slips = desk.get(&format!("shipments/pending/packing-slips?order_nos={unpaid}")).await;
+    assert_eq!(slips.problem(409, "INVALID_TRANSITION")["details"]["reason"], "NOTHING_TO_SHIP");
+
+    let account = desk.post("accounts", json!({"kind": "customer", "name": "Bo"})).await.expect(201);
+    let purchase = order(&text(&account["id"]), &[(&desk.sku, 1)]);
+    let unpaid = text(&desk.post("orders", purchase).await.expect(201)["order_no"]);
+    let mail = desk.post(&format!("orders/{unpaid}/payment-link/send"), json!({})).await;
+    assert_eq!(mail.problem(409, "INVALID_TRANSITION")["details"]["reason"], "NO_ADDRESS");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_slip_without_addresses_says_collected_and_has_the_seller_of_invoices() {
     let desk = Desk::start().await;
     desk.change(Method::PUT, "config/invoices", json!({"seller_address": "Weg 1\n20095 Hamburg"})).await;

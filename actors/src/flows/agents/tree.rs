@@ -84,7 +84,7 @@ impl AccountHolder {
     fn check_tier(&self, tier: Option<&str>) -> FlowResult<()> {
         if self.customer.is_guest() && tier.is_some_and(|tier| !tier.is_empty()) {
             let detail = "a guest cannot have a tier, because anybody can enter the e-mail address";
-            return Err(self.refuse(RefusalCode::InvalidTransition, detail));
+            return Err(Halt::Refuse(self.customer.refusal_as_guest(detail).into(), self.index));
         }
         Ok(())
     }
@@ -260,7 +260,7 @@ async fn set_referrer(
     if let Some(referrer) = referrer_id {
         if person.customer.is_guest() {
             let detail = "a guest cannot have a referrer, because anybody can enter the e-mail address";
-            return Err(person.refuse(RefusalCode::InvalidTransition, detail));
+            return Err(Halt::Refuse(person.customer.refusal_as_guest(detail).into(), person.index));
         }
         check_approved(checkout, referrer)?;
     }

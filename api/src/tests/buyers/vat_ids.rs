@@ -371,6 +371,9 @@ async fn a_guest_with_too_many_checks_still_orders_and_is_checked_later() {
     let exemption = json!({"tax_exemptions": [{"place": "DE", "certificate": "4711"}]});
     let of_guest = change(&format!("/api/v2/customers/{}", text(&placed["user_id"])), exemption);
     shop.bench.write(of_guest).await.problem(409, "INVALID_TRANSITION");
+
+    let agent = post("/api/v2/agents", json!({"customer_id": placed["user_id"], "tier": "GOLD"}));
+    assert_eq!(shop.bench.write(agent).await.problem(409, "INVALID_TRANSITION")["details"]["reason"], "GUEST");
 }
 
 #[tokio::test(flavor = "multi_thread")]

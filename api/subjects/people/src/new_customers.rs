@@ -87,7 +87,7 @@ pub fn with_account_id(mut problem: Box<Problem>) -> Box<Problem> {
     {
         let owner = format!("{}{owner}", AccountId::PREFIX);
         problem.detail = format!("this e-mail address is already registered, by {owner}").into();
-        *details = json!({"existing_id": owner});
+        *details = json!({"existing_id": owner, "reason": "EMAIL_TAKEN"});
     }
     problem
 }

@@ -214,7 +214,7 @@ async fn collect<T: Send + 'static>(call: &Call, view: ReadView, finish: fn(Pack
         }
         if packing.orders.iter().all(|(_, parcels)| parcels.is_empty()) {
             let detail = "none of the orders waits for a parcel: select paid or confirmed ones that are not on hold";
-            return Err(Problem::new(Code::InvalidTransition, detail));
+            return Err(Problem::new(Code::InvalidTransition, detail).because("NOTHING_TO_SHIP"));
         }
         finish(packing)
     };

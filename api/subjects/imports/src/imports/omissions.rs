@@ -53,9 +53,12 @@ pub fn report(file: &mut ReadFile, view: &ReadView, changes_prices: bool, adds_c
 /// The reader of a file describes what happens to a new SKU. One that the shop has keeps its stock and its switches.
 fn reword_effects(file: &mut ReadFile, existing_rows: &HashSet<u64>) {
     for problem in &mut file.problems.kept {
-        let is_replacement = matches!(problem.code, ProblemCode::NegativeStock | ProblemCode::UnknownWord);
-        if is_replacement && problem.effect == Effect::Changed && existing_rows.contains(&problem.row) {
-            let cause = problem.message.split(':').next().unwrap_or_default();
+        let cause = match problem.code {
+            ProblemCode::NegativeStock => "stock cannot be negative",
+            ProblemCode::UnknownWord => "the word is not known",
+            _ => continue,
+        };
+        if problem.effect == Effect::Changed && existing_rows.contains(&problem.row) {
             problem.message = format!("{cause}: the shop has this SKU already, and keeps its own value");
         }
     }

@@ -145,7 +145,7 @@ pub async fn start(mut call: Call) -> ApiResult<Accepted<DocumentView<Import>>> 
         if plan.sends_codes && !accepts_mail(&call.api, &call.api.shop.read_local()?)? {
             let detail = "gift cards without a usable code get a new one by e-mail: first connect an e-mail channel, \
                           and set public_url";
-            return Err(Problem::new(Code::MailUnavailable, detail));
+            return Err(Problem::new(Code::MailUnavailable, detail).because("GIFT_CODES"));
         }
     }
     if plan.kind == ImportKind::Reviews {

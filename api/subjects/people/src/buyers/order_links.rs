@@ -148,8 +148,8 @@ async fn send_to_pay(call: Call, id: OrderId, _: NoBody) -> ApiResult<Accepted<N
     }
     let customer = view.content::<Customer>(order.account.0)?;
     let customer = customer.filter(|customer| customer.email.is_some() && customer.status == CustomerStatus::Active);
-    let customer =
-        customer.ok_or_else(|| refused("the buyer has no e-mail address or is disabled: change the customer"))?;
+    let detail = "the buyer has no e-mail address or is disabled: change the customer";
+    let customer = customer.ok_or_else(|| refused(detail).because("NO_ADDRESS"))?;
     let mail = Mails::new(&call.api, &view)?.to_customer(Scene::PaymentLink, &customer);
     let request = Notification { order_id: Some(id), ..mail }.create();
     let written = call.write_under(call.key_of_content(id.to_string().as_bytes())?, request).await?;
