@@ -176,9 +176,9 @@ export function RefundFigures({ of: { amount, shipping, tax, withheld, left, cou
 export function CallNotice({ of: { id, calls }, canRedeliver = true }) {
   const { busy, post, failure } = usePost();
   if (!calls?.last_error) return null;
-  const advice = /^transaction .* has another amount/.test(calls.last_error)
-    ? t('The provider collected another amount. Refund it there, then close this payment.')
-    : '';
+  // A payment stops after one call only if the provider has answered, and the shop cannot book the answer.
+  const isUnbookable = id.startsWith('pay_') && calls.count === 1;
+  const advice = isUnbookable ? t('If the provider collected another amount, refund it there, then close this payment.') : '';
   if (calls.next_at)
     return html`
       <${Banner}

@@ -328,7 +328,9 @@ function Progress({ id }) {
           <${DraftsInShop} />
           <${NextStep} />
         `}
-        ${one.errors + one.warnings > 0 && seesRows && html`<${StoredIssues} id=${id} count=${one.errors + one.warnings} isOpen=${open} />`}
+        ${one.errors + one.warnings > 0 && seesRows && html`
+          <${StoredIssues} id=${id} count=${one.errors + one.warnings} decimal=${one.answers.decimal} isOpen=${open} />
+        `}
       `}
     <//>
   `;
@@ -467,7 +469,9 @@ function Contents({ file, preview, answers, busy, onAnswer }) {
     ${isProducts && html`<${DraftsInFile} preview=${preview} />`}
     <${Run} file=${file} preview=${preview} answers=${answers} total=${total} blocked=${busy || isWaiting || !total} />
 
-    ${issues.length > 0 && html`<${Issues} issues=${issues} count=${issues.length + preview.issues_left_out} />`}
+    ${issues.length > 0 && html`
+      <${Issues} issues=${issues} count=${issues.length + preview.issues_left_out} decimal=${preview.answers.decimal} />
+    `}
 
     ${isRecords && html`<${RecordTable} preview=${preview} />`}
     ${preview.products.length > 0 && html`

@@ -212,17 +212,22 @@ function BulkDialog({ kind, selection, count, onStarted, onClose }) {
       ...${{ busy, problem, onClose }}>
       ${kind.form && html`<div class="inputs">${kind.form(field, values)}</div>`}
       <${Reason} of=${rehearsal.error} />
-      ${preview ? html`<${Preview} of=${preview} show=${kind.show} isOld=${rehearsal.busy} />` : rehearsal.busy && html`<${Loading} rows=${3} />`}
+      ${preview ? html`
+        <${Preview} of=${preview} change=${change || {}} show=${kind.show} isOld=${rehearsal.busy} />
+      ` : (
+        rehearsal.busy && html`<${Loading} rows=${3} />`
+      )}
     <//>
   `;
 }
 
-/** @param {{ of: import('../../../browser/types').BulkPreview, show: Kind['show'], isOld: boolean }} props */
-const Preview = ({ of: { results, examples, on_sale }, show, isOld }) => html`
+/** @param {{ of: import('../../../browser/types').BulkPreview, change: object, show: Kind['show'], isOld: boolean }} props */
+const Preview = ({ of: { results, examples, on_sale }, change, show, isOld }) => html`
   <div class="stack" aria-busy=${isOld}>
     ${results.failed > 0 && html`
       <${Failures}
         of=${results}
+        change=${change}
         text=${t('{n} product can’t be changed and is left out|{n} products can’t be changed and are left out', {
           n: results.failed,
         })}

@@ -45,7 +45,13 @@ export function BulkProgress({ menu }) {
 /** Leads to all bulk changes, once the shop has one. */
 export function BulkHistoryLink() {
   const hasAny = useResource('/bulk-changes', { limit: SHOWN_MAX }).data?.data.length > 0;
-  return hasAny && html`<a class="btn" href=${href('/products/changes')}>${t('Bulk changes')}</a>`;
+  return (
+    hasAny && html`
+      <a class="btn" href=${href('/products/changes')}>
+        ${t('Bulk changes')}
+      </a>
+    `
+  );
 }
 
 /** @param {BulkChange['change']} change */
@@ -78,7 +84,10 @@ export function Progress({ of, menu, onClose }) {
       <div class="stack" data-gap="s">
         <div class="line">
           <p role="status">
-            <b class="strong">${title}${undo && ` · ${undoStatus(undo)[0]}`}</b>
+            <b class="strong">
+              ${title}
+              ${undo && ` · ${undoStatus(undo)[0]}`}
+            </b>
             <span class="small dim">
               ${` · ${changedFields(of.change).join(comma())} · `}
               ${isRunning ? t('You can close this page') : html`<${Time} at=${created_at} />`}
@@ -104,7 +113,7 @@ export function Progress({ of, menu, onClose }) {
         ${error && html`<p class="small bad">${error}</p>`}
         ${undo && html`<${UndoProgress} path=${`/bulk-changes/${id}`} undo=${undo} />`}
         ${!undo && results.failed > 0 && html`
-          <${FailurePages} id=${id} results=${results}>
+          <${FailurePages} of=${of}>
             ${!isRunning && menu && may('catalog:write') && html`
               <${menu} label=${t('Change only these')} selection=${{ failed_in: id }} count=${results.failed} onStarted=${onClose} />
             `}
@@ -116,8 +125,8 @@ export function Progress({ of, menu, onClose }) {
   `;
 }
 
-/** Begins with the failures that a change contains. @param {{ id: string, results: BulkChange['results'], children: any }} props */
-function FailurePages({ id, results, children }) {
+/** Begins with the failures that a change contains. @param {{ of: BulkChange, children: any }} props */
+function FailurePages({ of: { id, change, results }, children }) {
   const [read, setRead] = useState({ failures: /** @type {typeof results.failures} */ ([]), cursor: undefined });
   const { busy, problem, run } = useWrite(() => {});
   const failures = read.failures.length > results.failures.length ? read.failures : results.failures;
@@ -134,6 +143,7 @@ function FailurePages({ id, results, children }) {
   return html`
     <${Failures}
       of=${{ ...results, failures }}
+      change=${change}
       text=${t('{n} product couldn’t be changed|{n} products couldn’t be changed', { n: results.failed })}
     />
     <${Reason} of=${problem} />
@@ -148,21 +158,25 @@ function FailurePages({ id, results, children }) {
   `;
 }
 
-/** @param {import('../../../browser/types').BulkFailure} failure */
-const reasonOf = ({ code, message }) =>
+/** @param {import('../../../browser/types').BulkFailure} failure @param {Partial<BulkChange['change']>} change */
+const reasonOf = ({ code, message }, change) =>
   ({
     SALE_NOT_LOWER: t('The sale price isn’t below the price. Choose a lower one.'),
     SALE_ENDED: t('The sale would already be over. Choose a later end.'),
     OTHER_CURRENCY: t('The price is in another currency. Use a percentage without rounding, or edit the product.'),
     PRICE_OUT_OF_RANGE: t('The price would be zero or less, or too high. Edit the product.'),
-    LIMIT_EXCEEDED: /categories|tags/.test(message)
-      ? t('There would be too many categories or tags. Remove some first.')
-      : message,
+    LIMIT_EXCEEDED:
+      change.add_category_ids?.length || change.add_tags?.length
+        ? t('There would be too many categories or tags. Remove some first.')
+        : message,
   })[code] ?? message;
 
-/** The products that have failed, by reason. @param {{ of: import('../../../browser/types').BulkResults, text: string }} props */
-export function Failures({ of: { failures, failed }, text }) {
-  const reasons = [...new Set(failures.map(reasonOf))];
+/**
+ * The products that have failed, by reason.
+ * @param {{ of: import('../../../browser/types').BulkResults, change: Partial<BulkChange['change']>, text: string }} props
+ */
+export function Failures({ of: { failures, failed }, change, text }) {
+  const reasons = [...new Set(failures.map(one => reasonOf(one, change)))];
   return html`
     <div class="banner" data-tone="warn">
       <${Icon} name="circle-alert" />
@@ -173,7 +187,7 @@ export function Failures({ of: { failures, failed }, text }) {
             ${reason}
             <br />
             ${failures
-              .filter(one => reasonOf(one) === reason)
+              .filter(one => reasonOf(one, change) === reason)
               .map((one, at) => html`
                 ${at > 0 && ', '}
                 <a href=${href(`/products/${one.product_id}`)} target="_blank">

@@ -133,7 +133,7 @@ function ColourField({ look, name, label, usual, against }) {
   const help = against
     ? t('Contrast with the background: {ratio}:1', { ratio })
     : t('Contrast with its text: {ratio}:1', { ratio });
-  const proposal = /passes is (#\w+)$/.exec(look.errorIn(`colours/${name}`)?.message ?? '')?.[1];
+  const proposal = look.errorIn(`colours/${name}`)?.values?.nearest;
   const input = (/** @type {any} */ event) => onInput(event.target.value.trim().replace(/^(?=[\da-f]{6}$)/i, '#'));
   return html`
     <${Field} label=${label} help=${help} fault=${fault}>
