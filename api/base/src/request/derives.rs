@@ -24,13 +24,13 @@ macro_rules! Patch {
 #[macro_export]
 macro_rules! checked_struct {
     ($derive:ident $(#[doc = $doc:tt])* #[errors_first($($first:ident),+)] $($item:tt)*) => {
-        $crate::checked_struct! { $derive [$(stringify!($first)),+] $(#[doc = $doc])* $($item)* }
+        $crate::checked_struct! { $derive [$($first),+] $(#[doc = $doc])* $($item)* }
     };
     ($derive:ident #[$($attribute:tt)*] $($item:tt)*) => {
         $crate::checked_struct! { $derive [] #[$($attribute)*] $($item)* }
     };
     (
-        $derive:ident $first:tt
+        $derive:ident [$($first:ident),*]
         $(#[$($attribute:tt)*])*
         $visibility:vis struct $body:ident {
             $($(#[$($field_attribute:tt)*])* $field_visibility:vis $field:ident: $given:ty),* $(,)?
@@ -43,7 +43,11 @@ macro_rules! checked_struct {
 
         const _: () = {
             use $crate::request::checked_body::*;
-            $crate::checked_struct! { @$derive $first $visibility $body { $($field_visibility $field: $given),* } }
+            // A name in `errors_first` that is no field does not compile.
+            $(let _ = std::mem::offset_of!($body, $first);)*
+            $crate::checked_struct! {
+                @$derive [$(stringify!($first)),*] $visibility $body { $($field_visibility $field: $given),* }
+            }
         };
     };
     (@ValidFields $first:tt $visibility:vis $body:ident { $($field_visibility:vis $field:ident: $given:ty),* }) => {
