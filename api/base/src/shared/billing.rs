@@ -1,5 +1,7 @@
 //! Billing data in request bodies: a billing address, a company with its VAT id, and a 发票抬头.
 
+use std::fmt;
+
 use agora_domain::{
     ErrorText,
     command::NAME_CHARS_MAX,
@@ -17,7 +19,7 @@ use crate::{
     endpoint::Call,
     request::{
         body::{fields_if_any, parse},
-        check::Check,
+        checked_body::{Check, FieldFault, Unchecked, ValidFields, apply, valid},
         inputs::GivenEmail,
     },
     response::problem::ApiResult,
@@ -48,20 +50,13 @@ pub struct BillingBody {
 }
 
 /// A body that has nothing but the field `billing`.
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(description = "")]
 pub struct BillingField {
     /// For the order's invoice.
     pub(super) billing: Option<BillingBody>,
-}
-
-impl BillingField {
-    /// # Errors
-    /// 400 with all errors of the field.
-    pub fn checked(self) -> ApiResult<Option<BillingDetails>> {
-        self.billing.map(|given| given.checked("/billing")).transpose()
-    }
 }
 
 /// Takes the field `billing` out of a request that places an order.
@@ -71,7 +66,7 @@ impl BillingField {
 pub fn take_billing(body: Bytes) -> ApiResult<(Bytes, Option<BillingDetails>)> {
     let Some(mut fields) = fields_if_any(&body, &["\"billing\""]) else { return Ok((body, None)) };
     let Some(given) = fields.remove("billing") else { return Ok((body, None)) };
-    let details = parse::<BillingField>(json!({"billing": given}).to_string().as_bytes())?.checked()?;
+    let details = valid(parse::<BillingField>(json!({"billing": given}).to_string().as_bytes())?)?.billing;
     Ok((Value::Object(fields).to_string().into(), details.filter(|details| *details != BillingDetails::default())))
 }
 
@@ -92,24 +87,24 @@ fn typed(text: Option<&str>) -> Option<&str> {
     text.map(str::trim).filter(|text| !text.is_empty())
 }
 
-impl BillingBody {
-    /// `at` is the JSON pointer to this object.
-    ///
-    /// # Errors
-    /// 400 with all errors of the body.
-    pub fn checked(self, at: &str) -> ApiResult<BillingDetails> {
-        self.read(at, true)
-    }
+impl Unchecked for BillingBody {
+    type Valid = BillingDetails;
 
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<BillingDetails> {
+        self.read("", true).map_err(|faults| check.report(at, faults)).ok()
+    }
+}
+
+impl BillingBody {
     /// Accepts an address without name and street, which is enough to decide a tax.
     ///
     /// # Errors
     /// 400 with all errors of the field `billing`.
     pub fn for_quote(self) -> ApiResult<BillingDetails> {
-        self.read("/billing", false)
+        Ok(self.read("/billing", false)?)
     }
 
-    fn read(self, at: &str, needs_street: bool) -> ApiResult<BillingDetails> {
+    fn read(self, at: &str, needs_street: bool) -> Result<BillingDetails, Vec<FieldFault>> {
         let mut check = Check::default();
         let company = typed(self.company.as_deref())
             .and_then(|text| check.label(format_args!("{at}/company"), text, NAME_CHARS_MAX));
@@ -140,7 +135,7 @@ impl BillingBody {
             check.wrong(format_args!("{at}/address/postal_code"), "INVALID", message);
         }
         let fapiao = self.fapiao.map(|given| checked_title(&mut check, &format!("{at}/fapiao"), &given));
-        Ok(check.done(Some(BillingDetails { address, company, vat_id, fapiao }))?)
+        check.done(Some(BillingDetails { address, company, vat_id, fapiao }))
     }
 }
 

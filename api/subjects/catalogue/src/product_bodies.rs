@@ -40,7 +40,23 @@ const EXTRA_DELIVERY_DAYS_MAX: i64 = 365;
 #[derive(Deserialize, JsonSchema)]
 #[serde(transparent)]
 #[schemars(extend("required" = ["title"]))]
-pub(crate) struct NewProduct(pub(crate) ProductBody);
+pub struct NewProduct(pub(crate) ProductBody);
+
+impl Unchecked for NewProduct {
+    type Valid = ProductFields;
+
+    fn check(mut self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<ProductFields> {
+        let mut own = Check::default();
+        if self.0.title.0.is_none() {
+            own.wrong("/title", "REQUIRED", ErrorText::new("missing field `{name}`").with("name", "title"));
+        }
+
+        // Without options, no variant can have a value for one.
+        self.0.options.0.get_or_insert_default();
+        let fields = self.0.into_fields(&mut own, &[]);
+        own.done(Some(fields)).map_err(|faults| check.report(at, faults)).ok()
+    }
+}
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(transparent)]
@@ -200,19 +216,6 @@ impl ProductBody {
             }
         }
         Ok(check.done(Some(sales))?)
-    }
-
-    /// # Errors
-    /// 400 with all errors of the body.
-    pub fn into_new(mut self) -> ApiResult<ProductFields> {
-        let mut check = Check::default();
-        if self.title.0.is_none() {
-            check.wrong("/title", "REQUIRED", ErrorText::new("missing field `{name}`").with("name", "title"));
-        }
-        // Without options, no variant can have a value for one.
-        self.options.0.get_or_insert_default();
-        let fields = self.into_fields(&mut check, &[]);
-        Ok(check.done(Some(fields))?)
     }
 
     /// Also returns what each variant omits.

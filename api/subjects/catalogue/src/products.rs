@@ -6,7 +6,7 @@ use agora_api_base::{
     documents::{self, write_expected},
     endpoint::{Call, Endpoint, JsonBody, NoBody},
     request::{
-        check::Check,
+        checked_body::{Check, valid},
         headers::{Expected, NO_VERSION, Reading},
         parameters,
     },
@@ -87,9 +87,10 @@ fn shop_zone(call: &Call) -> ApiResult<ShopZone> {
     Ok(ShopZone::named(settings.time_zone.as_deref()))
 }
 
-async fn create(call: Call, JsonBody(NewProduct(body)): JsonBody<NewProduct>) -> ApiResult<Created<ProductView>> {
-    let sales = body.sales(|| shop_zone(&call))?;
-    let fields = ProductFields { sales, ..body.into_new()? };
+async fn create(call: Call, JsonBody(new): JsonBody<NewProduct>) -> ApiResult<Created<ProductView>> {
+    // Sales need the shop's time zone, and their errors are reported before all others.
+    let sales = new.0.sales(|| shop_zone(&call))?;
+    let fields = ProductFields { sales, ..valid(new)? };
     check_product(&call, None, &fields).await?;
     check_opening_stock(&call, &fields).await?;
     created(&call.write(fields.creation()).await?)

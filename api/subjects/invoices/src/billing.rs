@@ -4,7 +4,7 @@ use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
     access::{auth::Access, identity, permissions::OpenTo},
     documents::{DocumentView, find, json_text, sorted_page_of},
-    endpoint::{Call, Endpoint, JsonBody, Valid, written_document},
+    endpoint::{Call, Endpoint, Valid, written_document},
     request::{
         checked_body::{ValidFields, apply},
         fields::required,
@@ -220,8 +220,7 @@ async fn change(
     Ok(Json::new(&body).written(&written))
 }
 
-async fn put(call: Call, JsonBody(given): JsonBody<BillingBody>) -> ApiResult<Json<OrderBillingView>> {
-    let details = given.checked("")?;
+async fn put(call: Call, Valid(details): Valid<BillingBody>) -> ApiResult<Json<OrderBillingView>> {
     let details = concealed(&call.api, details);
     change(&call, json_text(&details), move |view, order, billing| {
         let is_invoiced = valid_invoice(&contents(&documents_of(view, order.id)?)?).is_some();

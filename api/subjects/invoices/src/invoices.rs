@@ -6,10 +6,10 @@ use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
     access::{auth::Access, identity, permissions::OpenTo},
     documents::{DocumentView, find, sorted_page_of},
-    endpoint::{Call, Endpoint, JsonBody, OptionalBody},
+    endpoint::{Call, Endpoint, JsonBody, OptionalValid, Valid},
     long_work::WorkTurn,
     request::{
-        check::Check,
+        checked_body::{Check, ValidFields, apply},
         headers::Reading,
         inputs::GivenOrder,
         parameters::{like, switch},
@@ -224,6 +224,7 @@ async fn issue(call: Call, JsonBody(NewInvoice { order_no }): JsonBody<NewInvoic
     write(&call, check.done(order)?, None, None).await
 }
 
+#[apply(ValidFields)]
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct InvoiceCorrection {
@@ -235,9 +236,9 @@ struct InvoiceCorrection {
 async fn correct(
     call: Call,
     id: DocumentId<Invoice>,
-    OptionalBody(InvoiceCorrection { billing }): OptionalBody<InvoiceCorrection>,
+    Valid(correction): OptionalValid<InvoiceCorrection>,
 ) -> ApiResult<Json<InvoiceView>> {
-    let details = billing.map(|given| given.checked("/billing")).transpose()?.map(|given| concealed(&call.api, given));
+    let details = correction.billing.map(|given| concealed(&call.api, given));
     let (_, invoice) = own_invoice(&call, &identity::read(&call.api, Consistency::Linearizable, None).await?, id)?;
     write(&call, invoice.order_id, Some(&invoice.number), details.as_ref()).await
 }

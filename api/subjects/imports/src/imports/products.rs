@@ -5,8 +5,11 @@
 use std::collections::HashMap;
 
 use agora_actors::{ReadView, ShopRules};
-use agora_api_base::{request::body::parse, response::problem::ApiResult};
-use agora_api_catalogue::product_bodies::ProductBody;
+use agora_api_base::{
+    request::{body::parse, checked_body::valid},
+    response::problem::ApiResult,
+};
+use agora_api_catalogue::product_bodies::NewProduct;
 use agora_domain::{
     AUDIT_LEVEL, Command, Sku, SkuId, Uid,
     catalogue::{PRODUCT_TEXTS, Product, ProductFields, ProductStatus, RequestedSku, RequestedVariant, slug_of},
@@ -40,7 +43,7 @@ fn fields(product: &ImportedProduct, categories: &Categories, own: &OwnFields) -
 
 fn built_in_fields(product: &ImportedProduct, categories: &Categories) -> Result<ProductFields, Box<RowIssue>> {
     let body = product.request_body(&categories.of(product)).to_string();
-    let fields = parse::<ProductBody>(body.as_bytes()).and_then(ProductBody::into_new);
+    let fields = parse::<NewProduct>(body.as_bytes()).and_then(valid);
     fields.map_err(|problem| {
         let Some(error) = problem.errors.first() else {
             return Box::new(RowIssue::of("INVALID", problem.detail.into_owned()));
