@@ -44,7 +44,15 @@ const ONE_WAY: &[(&str, &str, &[&str])] = &[
     (
         "node/load",
         "agora-load",
-        &["agora-client", "agora-apply", "agora-raft", "agora-storage", "agora-actors", "agora-connectors"],
+        &[
+            "agora-client",
+            "agora-domain",
+            "agora-apply",
+            "agora-raft",
+            "agora-storage",
+            "agora-actors",
+            "agora-connectors",
+        ],
     ),
     (
         "node",

@@ -2,6 +2,7 @@
 
 use std::{cell::RefCell, net::Ipv4Addr, time::Duration};
 
+use agora_domain::Backoff;
 use agora_raft::NetStream;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
@@ -17,8 +18,9 @@ use crate::{
 
 /// Maximum number of attempts of one request, and of checkouts while the total changes.
 const ATTEMPTS_MAX: u32 = 5;
-/// Pause before the second attempt. It doubles with each further one.
-const PAUSE: Duration = Duration::from_millis(100);
+const PAUSES: Backoff<Duration> = Backoff { first: Duration::from_millis(100), max: Duration::from_millis(800) };
+/// Interval at which a queued buyer checks whether all units are sold.
+const QUEUE_POLL: Duration = Duration::from_millis(100);
 /// Each buyer names an address of its own in `X-Forwarded-For`, from the range for benchmarks (RFC 2544).
 const FIRST_ADDRESS: u32 = Ipv4Addr::new(198, 18, 0, 1).to_bits();
 
@@ -79,7 +81,7 @@ impl<'a> RushBuyer<'a> {
                 return Err(miss);
             }
             self.tally.borrow_mut().retries += 1;
-            sleep(PAUSE * (1 << (attempts - 1))).await;
+            sleep(PAUSES.nth(attempts - 1)).await;
         }
     }
 
@@ -143,7 +145,7 @@ impl<'a> RushBuyer<'a> {
             if self.tally.borrow().sold >= self.plan.units {
                 return Err(Miss::sold_out());
             }
-            sleep(PAUSE.min(turn - Instant::now())).await;
+            sleep(QUEUE_POLL.min(turn - Instant::now())).await;
         }
         Ok(place["token"].take())
     }
