@@ -39,30 +39,37 @@ pub fn acme(
         } else {
             continue;
         };
-        reader.problem(format!("acme.domains contains {domain:?}: {advice}"));
+        reader.problem("acme.domains", format!("acme.domains contains {domain:?}: {advice}"));
     }
     if domains.len() > DOMAINS_MAX {
-        reader.problem(format!("acme.domains has {} names: give at most {DOMAINS_MAX}", domains.len()));
+        reader.problem("acme.domains", format!("acme.domains has {} names: give at most {DOMAINS_MAX}", domains.len()));
     }
     let lacks_file = tls.is_some_and(|tls| tls.http.is_none());
     if tls.is_some_and(|tls| !tls.encrypts_http()) && !domains.is_empty() && has_public == Some(false) {
-        reader.problem(format!(
-            "acme.domains is given, but no port speaks HTTPS: set http.public = {EXAMPLE}, or give http.listen a \
+        reader.problem(
+            "acme.domains",
+            format!(
+                "acme.domains is given, but no port speaks HTTPS: set http.public = {EXAMPLE}, or give http.listen a \
              tls.http_certificate; make one with `agora certificate`"
-        ));
+            ),
+        );
     }
     if lacks_file && domains.is_empty() && has_public == Some(true) {
-        reader.problem("http.public is given, but no certificate: set acme.domains, or tls.http_certificate");
+        reader.problem(
+            "acme.domains",
+            "http.public is given, but no certificate: set acme.domains, or tls.http_certificate",
+        );
     }
     if !email.is_empty()
         && (email.split('@').filter(|part| !part.is_empty()).count() != 2 || email.contains([' ', ':']))
     {
-        reader.problem(format!("acme.email is {email:?}: give one e-mail address, or none"));
+        reader.problem("acme.email", format!("acme.email is {email:?}: give one e-mail address, or none"));
     }
     if !directory.parse::<http::Uri>().is_ok_and(|url| url.scheme_str() == Some("https")) {
-        reader.problem(format!(
-            "acme.directory is {directory:?}: give the https:// address of the authority's directory"
-        ));
+        reader.problem(
+            "acme.directory",
+            format!("acme.directory is {directory:?}: give the https:// address of the authority's directory"),
+        );
     }
     let email = Some(email).filter(|email| !email.is_empty());
     (reader.problem_count() == before).then_some(AcmeSettings {
@@ -77,9 +84,13 @@ fn binding(reader: &mut ConfigReader<'_>) -> Option<AccountBinding> {
     let (key_id, hmac_key) = (key_id?, hmac_key?);
     let (binding, has_key) = (AccountBinding::read(&key_id, &hmac_key), !hmac_key.trim().is_empty());
     if has_key == key_id.trim().is_empty() {
-        reader.problem("only one of acme.eab_key_id and acme.eab_hmac_key is set: give both, or none");
+        reader
+            .problem("acme.eab_key_id", "only one of acme.eab_key_id and acme.eab_hmac_key is set: give both, or none");
     } else if has_key && binding.is_none() {
-        reader.problem("acme.eab_hmac_key is not base64: copy the whole key as the authority shows it");
+        reader.problem(
+            "acme.eab_hmac_key",
+            "acme.eab_hmac_key is not base64: copy the whole key as the authority shows it",
+        );
     }
     binding
 }

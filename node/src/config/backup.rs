@@ -36,7 +36,7 @@ pub fn backup(
         }
         None if store.as_deref()? == "node" => BackupPlace::Node,
         None if dir.is_empty() => {
-            reader.problem("backup.dir is empty: the store directory needs one that all nodes share");
+            reader.problem("backup.dir", "backup.dir is empty: the store directory needs one that all nodes share");
             return None;
         }
         None => BackupPlace::Directory,
@@ -74,15 +74,15 @@ fn keys(reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Option<String>, is_
     if key.is_empty() && old.is_empty() && !is_needed {
         return Some(Vec::new());
     }
-    let old = old.split_whitespace().map(|key| ("a key in backup.old_keys", key));
-    let read = |(from, text): (&str, &str)| {
+    let old = old.split_whitespace().map(|key| ("backup.old_keys", "a key in backup.old_keys", key));
+    let read = |(key_name, from, text): (&str, &str, &str)| {
         let key = parse_key(text);
         if key.is_none() {
-            reader.problem(format!(
+            reader.problem(key_name, format!(
                 "{from} is not 64 random hex digits: give the key of your backups, or make one with `openssl rand -hex 32`"
             ));
         }
         key
     };
-    [(from, key.as_str())].into_iter().chain(old).map(read).collect()
+    [("backup.key", from, key.as_str())].into_iter().chain(old).map(read).collect()
 }

@@ -47,7 +47,7 @@ fn proxies(reader: &mut ConfigReader<'_>, name: &str) -> Option<Vec<AddressRange
     let text = reader.text("limits", name)?;
     let read = |word: &str| word.parse().map_err(|error| format!("limits.{name} contains {word:?}: {error}"));
     let proxies: Result<Vec<AddressRange>, String> = text.split_whitespace().map(read).collect();
-    proxies.map_err(|problem| reader.problem(problem)).ok()
+    proxies.map_err(|problem| reader.problem(format_args!("limits.{name}"), problem)).ok()
 }
 
 fn endpoints(reader: &mut ConfigReader<'_>) -> Option<Vec<(&'static str, u64)>> {
@@ -72,7 +72,7 @@ fn endpoints(reader: &mut ConfigReader<'_>) -> Option<Vec<(&'static str, u64)>> 
             }
             (Some((name, _)), _) => format!("give the requests in a minute, as in {name} = 600"),
         };
-        reader.problem(format!("limits.endpoints contains {entry:?}: {advice}"));
+        reader.problem("limits.endpoints", format!("limits.endpoints contains {entry:?}: {advice}"));
     }
     Some(limits)
 }

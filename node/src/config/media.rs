@@ -78,12 +78,15 @@ pub fn s3(
     }
     let mut is_complete = true;
     for (name, _) in needed.iter().filter(|(_, value)| value.trim().is_empty()) {
-        reader.problem(format!("{section}.{name} is empty: the store s3 needs it"));
+        reader.problem(format_args!("{section}.{name}"), format!("{section}.{name} is empty: the store s3 needs it"));
         is_complete = false;
     }
     let is_address = |text: &String| text.starts_with("https://") || text.starts_with("http://");
     if let Some(endpoint) = settings.endpoint.as_ref().filter(|endpoint| !is_address(endpoint)) {
-        reader.problem(format!("{section}.endpoint is {endpoint:?}: give an address such as https://s3.example.com"));
+        reader.problem(
+            format_args!("{section}.endpoint"),
+            format!("{section}.endpoint is {endpoint:?}: give an address such as https://s3.example.com"),
+        );
         is_complete = false;
     }
     is_complete.then_some(Some(settings))
@@ -97,18 +100,27 @@ fn role(
     env: &dyn Fn(&str) -> Option<String>,
 ) -> Option<S3Role> {
     let Some(url) = Url::parse(url).ok().filter(|url| matches!(url.scheme(), "http" | "https")) else {
-        reader.problem(format!("{section}.credentials_url is no address: give that of the service for {source}"));
+        reader.problem(
+            format_args!("{section}.credentials_url"),
+            format!("{section}.credentials_url is no address: give that of the service for {source}"),
+        );
         return None;
     };
     if source == "web_identity" && !is_secure_origin(&url.origin().ascii_serialization()) {
-        reader.problem(format!("{section}.credentials_url would send the token unencrypted: give https://"));
+        reader.problem(
+            format_args!("{section}.credentials_url"),
+            format!("{section}.credentials_url would send the token unencrypted: give https://"),
+        );
         return None;
     }
 
     let mut variable = |name: &str| {
         let value = env(name).filter(|value| !value.is_empty());
         if value.is_none() {
-            reader.problem(format!("{section}.credentials is {source}: set {name} in the environment"));
+            reader.problem(
+                format_args!("{section}.credentials"),
+                format!("{section}.credentials is {source}: set {name} in the environment"),
+            );
         }
         value
     };
@@ -128,7 +140,10 @@ fn ports(reader: &mut ConfigReader<'_>) -> Option<Vec<u16>> {
     let ports: Option<Vec<u16>> =
         text.split_whitespace().map(|port| port.parse().ok().filter(|port| *port > 0)).collect();
     if ports.is_none() {
-        reader.problem(format!("media.ports is {text:?}: give numbers from 1 to 65535, separated by spaces"));
+        reader.problem(
+            "media.ports",
+            format!("media.ports is {text:?}: give numbers from 1 to 65535, separated by spaces"),
+        );
     }
     ports
 }

@@ -233,18 +233,44 @@ pub struct StorageSettings {
 #[derive(Debug)]
 pub struct ConfigError {
     path: PathBuf,
-    problems: Vec<String>,
+    problems: Vec<ConfigProblem>,
     pub values: EffectiveValues,
+}
+
+#[derive(Debug)]
+pub struct ConfigProblem {
+    /// The key to correct, such as `http.listen`. Empty if the problem concerns a whole file.
+    key: String,
+    text: String,
+}
+
+impl From<String> for ConfigProblem {
+    fn from(text: String) -> Self {
+        Self { key: String::new(), text }
+    }
 }
 
 impl ConfigError {
     /// The problems of the file `path`, or of files that it names.
     pub fn new(path: &Path, problems: Vec<String>) -> ConfigError {
+        let problems = problems.into_iter().map(ConfigProblem::from).collect();
         ConfigError { path: path.to_owned(), problems, values: EffectiveValues::default() }
     }
 
-    pub fn problems(&self) -> &[String] {
-        &self.problems
+    fn of_key(path: &Path, key: &str, text: String) -> ConfigError {
+        ConfigError {
+            problems: vec![ConfigProblem { key: key.to_owned(), text }],
+            ..ConfigError::new(path, Vec::new())
+        }
+    }
+
+    pub fn problems(&self) -> Vec<String> {
+        self.problems.iter().map(|problem| problem.text.clone()).collect()
+    }
+
+    /// Returns the key of each problem.
+    pub fn keys(&self) -> impl Iterator<Item = &str> {
+        self.problems.iter().map(|problem| problem.key.as_str())
     }
 }
 
@@ -253,7 +279,7 @@ impl fmt::Display for ConfigError {
         let plural = if self.problems.len() == 1 { "problem" } else { "problems" };
         write!(f, "{}: {} {plural}", self.path.display(), self.problems.len())?;
         for problem in &self.problems {
-            write!(f, "\n  - {problem}")?;
+            write!(f, "\n  - {}", problem.text)?;
         }
         Ok(())
     }
@@ -295,7 +321,6 @@ impl Config {
     }
 
     fn of_table(path: &Path, table: &toml::Table, env: &dyn Fn(&str) -> Option<String>) -> Result<Config, ConfigError> {
-        let refused = |problems| ConfigError::new(path, problems);
         let mut reader = ConfigReader::new(table, path.parent().unwrap_or(Path::new("")));
         let config = validate(path, &mut reader, env);
         reader.refuse_unknown();
@@ -308,8 +333,10 @@ impl Config {
                 Ok(Config { values, has_secrets: has_secrets(table), ..config })
             }
             _ => {
-                let problems = problems.into_iter().map(|problem| values.without_keys(problem)).collect::<Vec<_>>();
-                Err(ConfigError { values, ..refused(problems) })
+                let masked =
+                    |problem: ConfigProblem| ConfigProblem { text: values.without_keys(problem.text), ..problem };
+                let problems = problems.into_iter().map(masked).collect();
+                Err(ConfigError { path: path.to_owned(), problems, values })
             }
         }
     }
@@ -384,7 +411,8 @@ fn validate(path: &Path, reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Op
     if let (Some(http), Some(peer)) = (&http_listen, &peer_listen)
         && http.overlaps(peer)
     {
-        reader.problem(format!("http.listen is {http} and peer.listen is {peer}: give each its own port"));
+        reader
+            .problem("http.listen", format!("http.listen is {http} and peer.listen is {peer}: give each its own port"));
     }
     let public = public::addresses(reader, [http_listen.as_ref(), peer_listen.as_ref()]);
     let has_public = public.as_ref().map(|addresses| !addresses.is_empty());
@@ -399,7 +427,10 @@ fn validate(path: &Path, reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Op
     };
     check_next_keys(reader, &next_keys, [&shop_key, &admin_key], peer_secret);
     if shop_key.is_some() && shop_key == admin_key {
-        reader.problem("keys.shop and keys.admin are equal: give each its own, `agora init` makes strong ones");
+        reader.problem(
+            "keys.shop",
+            "keys.shop and keys.admin are equal: give each its own, `agora init` makes strong ones",
+        );
     }
     for (name, key) in [("keys.shop", &shop_key), ("keys.admin", &admin_key)] {
         if peer_secret.is_some() && key.as_ref().and_then(|key| from_hex(key.reveal())) == peer_secret {
@@ -502,7 +533,7 @@ fn cors_origins(reader: &mut ConfigReader<'_>) -> Option<Vec<String>> {
     let text = reader.text("http", "cors_origins")?;
     let origins: Vec<String> = text.split_whitespace().map(str::to_owned).collect();
     if let Some(wrong) = origins.iter().find(|origin| !agora_api::is_origin(origin)) {
-        reader.problem(format!(
+        reader.problem("http.cors_origins", format!(
             "http.cors_origins contains {wrong:?}: give scheme and host in lower case and nothing after them, such as \
              https://shop.example"
         ));
@@ -525,7 +556,7 @@ fn cluster_name(reader: &mut ConfigReader<'_>) -> Option<String> {
     let name = reader.text("cluster", "name")?;
     let good = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
     if name.is_empty() || name.len() > 64 || !name.chars().all(good) {
-        reader.problem(format!("cluster.name is {name:?}: give 1 to 64 of a-z, 0-9 and '-'"));
+        reader.problem("cluster.name", format!("cluster.name is {name:?}: give 1 to 64 of a-z, 0-9 and '-'"));
         return None;
     }
     Some(name)
@@ -534,13 +565,15 @@ fn cluster_name(reader: &mut ConfigReader<'_>) -> Option<String> {
 fn lineage(reader: &mut ConfigReader<'_>) -> Option<u128> {
     let text = reader.text("cluster", "lineage")?;
     if text == PLACEHOLDER {
-        reader
-            .problem("cluster.lineage is still the placeholder: run `agora init` to make a configuration of your own");
+        reader.problem(
+            "cluster.lineage",
+            "cluster.lineage is still the placeholder: run `agora init` to make a configuration of your own",
+        );
         return None;
     }
     let value = if text.len() == 32 { u128::from_str_radix(&text, 16).ok().filter(|value| *value != 0) } else { None };
     if value.is_none() {
-        reader.problem("cluster.lineage is not 32 hex digits: run `agora init` to make one");
+        reader.problem("cluster.lineage", "cluster.lineage is not 32 hex digits: run `agora init` to make one");
     }
     value
 }
@@ -550,7 +583,10 @@ fn members(reader: &mut ConfigReader<'_>) -> Option<Vec<MemberConfig>> {
     let mut members: Vec<MemberConfig> = Vec::new();
     let tables = reader.members()?;
     if tables.is_empty() || tables.len() > keys::MEMBERS_MAX {
-        reader.problem(format!("cluster.members has {} nodes: give 1 to {}", tables.len(), keys::MEMBERS_MAX));
+        reader.problem(
+            "cluster.members",
+            format!("cluster.members has {} nodes: give 1 to {}", tables.len(), keys::MEMBERS_MAX),
+        );
     }
     let mut ids = BTreeSet::new();
     let mut addresses = BTreeSet::new();
@@ -560,16 +596,22 @@ fn members(reader: &mut ConfigReader<'_>) -> Option<Vec<MemberConfig>> {
         let http = reader.member_text(at, "http").and_then(|text| address(reader, "cluster.members.http", &text));
         let (Some(peer), Some(http)) = (peer, http) else { continue };
         if !ids.insert(id) {
-            reader.problem(format!("cluster.members names node {id} twice: every node has its own id"));
+            reader.problem(
+                "cluster.members",
+                format!("cluster.members names node {id} twice: every node has its own id"),
+            );
         }
         for address in [&peer, &http] {
             if address.is_wildcard() {
-                reader.problem(format!(
+                reader.problem("cluster.members", format!(
                     "cluster.members gives {address} for node {id}, to which other nodes cannot connect: give its host name or IP address"
                 ));
             }
             if !addresses.insert(address.to_string()) {
-                reader.problem(format!("cluster.members names {address} twice: every port has its own address"));
+                reader.problem(
+                    "cluster.members",
+                    format!("cluster.members names {address} twice: every port has its own address"),
+                );
             }
         }
         members.push(MemberConfig { id, peer, http });
@@ -578,7 +620,7 @@ fn members(reader: &mut ConfigReader<'_>) -> Option<Vec<MemberConfig>> {
 }
 
 fn address(reader: &mut ConfigReader<'_>, key: &str, text: &str) -> Option<Address> {
-    text.parse().map_err(|error: BadAddress| reader.problem(format!("{key} is {text:?}: {error}"))).ok()
+    text.parse().map_err(|error: BadAddress| reader.problem(key, format!("{key} is {text:?}: {error}"))).ok()
 }
 
 /// Returns the address to listen on, from the section `http` or `peer`.
@@ -594,7 +636,7 @@ fn advertise(reader: &mut ConfigReader<'_>, listen: Option<&Address>, own: Optio
     if text.is_empty() {
         let told = own.or(listen)?;
         if told.is_wildcard() {
-            reader.problem(format!(
+            reader.problem("http.advertise", format!(
                 "http.advertise is empty and http.listen is {told}, to which others cannot connect: give the address at which they reach this node"
             ));
             return None;
@@ -603,9 +645,10 @@ fn advertise(reader: &mut ConfigReader<'_>, listen: Option<&Address>, own: Optio
     }
     let told = address(reader, "http.advertise", &text)?;
     if let Some(own) = own.filter(|own| **own != told) {
-        reader.problem(format!(
-            "http.advertise is {told}, but cluster.members says {own}: make them equal, or leave it empty"
-        ));
+        reader.problem(
+            "http.advertise",
+            format!("http.advertise is {told}, but cluster.members says {own}: make them equal, or leave it empty"),
+        );
     }
     Some(told)
 }
@@ -630,23 +673,32 @@ fn raft(reader: &mut ConfigReader<'_>) -> Option<RaftSettings> {
         snapshot_log_bytes: snapshot_log_bytes?,
     };
     if settings.election_min_ms < 2 * settings.heartbeat_ms {
-        reader.problem(format!(
-            "raft.election_min_ms is {}: give at least twice raft.heartbeat_ms, {}",
-            settings.election_min_ms,
-            2 * settings.heartbeat_ms
-        ));
+        reader.problem(
+            "raft.election_min_ms",
+            format!(
+                "raft.election_min_ms is {}: give at least twice raft.heartbeat_ms, {}",
+                settings.election_min_ms,
+                2 * settings.heartbeat_ms
+            ),
+        );
     }
     if settings.election_max_ms <= settings.election_min_ms {
-        reader.problem(format!(
-            "raft.election_max_ms is {}: give more than raft.election_min_ms, {}",
-            settings.election_max_ms, settings.election_min_ms
-        ));
+        reader.problem(
+            "raft.election_max_ms",
+            format!(
+                "raft.election_max_ms is {}: give more than raft.election_min_ms, {}",
+                settings.election_max_ms, settings.election_min_ms
+            ),
+        );
     }
     if settings.snapshot_log_bytes > settings.log_bytes_max {
-        reader.problem(format!(
-            "raft.snapshot_log_bytes is {}: give at most raft.log_bytes_max, {}",
-            settings.snapshot_log_bytes, settings.log_bytes_max
-        ));
+        reader.problem(
+            "raft.snapshot_log_bytes",
+            format!(
+                "raft.snapshot_log_bytes is {}: give at most raft.log_bytes_max, {}",
+                settings.snapshot_log_bytes, settings.log_bytes_max
+            ),
+        );
     }
     Some(settings)
 }
@@ -681,7 +733,7 @@ fn log_level(reader: &mut ConfigReader<'_>) -> Option<String> {
             Some(level.filter)
         }
         Err(problem) => {
-            reader.problem(format!("log.level {problem}"));
+            reader.problem("log.level", format!("log.level {problem}"));
             None
         }
     }

@@ -20,7 +20,10 @@ pub fn operation(reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Option<Str
         reader.warning("AGORA_PROFILE (environment) turns off the production profile of the file: remove the variable");
     }
     if let Some(wrong) = profile.as_deref().filter(|profile| !PROFILES.contains(profile)) {
-        reader.problem(format!("AGORA_PROFILE (environment) is {wrong:?}: give one of {}", PROFILES.join(", ")));
+        reader.problem(
+            "node.profile",
+            format!("AGORA_PROFILE (environment) is {wrong:?}: give one of {}", PROFILES.join(", ")),
+        );
     }
     let (stop_delay_ms, cdn) = (reader.number("http", "stop_delay_ms"), cdn(reader));
     let voter_ms = reader.number("cluster", "replace_after_ms");
@@ -37,7 +40,10 @@ fn cdn(reader: &mut ConfigReader<'_>) -> Option<String> {
     let origin = format!("{}{}", if text.contains("://") { "" } else { "https://" }, text.trim_end_matches('/'));
     // A content security policy cannot name an IPv6 address.
     if !agora_api::is_secure_origin(&origin) || origin.contains('[') || origin.ends_with(':') {
-        reader.problem(format!("http.cdn_url is {text:?}: give https:// and a host name, without a path"));
+        reader.problem(
+            "http.cdn_url",
+            format!("http.cdn_url is {text:?}: give https:// and a host name, without a path"),
+        );
     }
     Some(origin)
 }

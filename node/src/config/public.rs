@@ -15,7 +15,7 @@ pub const EXAMPLE: &str = "\"http://*:80 https://*:443\"";
 pub fn addresses(reader: &mut ConfigReader<'_>, others: [Option<&Address>; 2]) -> Option<Vec<PublicAddress>> {
     let text = reader.text("http", "public")?;
     let taken = others.into_iter().flatten().cloned().collect();
-    parse(&text, taken).map_err(|problem| reader.problem(format!("http.public {problem}"))).ok()
+    parse(&text, taken).map_err(|problem| reader.problem("http.public", format!("http.public {problem}"))).ok()
 }
 
 fn parse(text: &str, mut taken: Vec<Address>) -> Result<Vec<PublicAddress>, String> {

@@ -1,9 +1,9 @@
 //! Reads the values of a parsed file according to the table of keys, and records all problems.
 
-use std::{collections::BTreeMap, path::Path};
+use std::{collections::BTreeMap, fmt::Display, path::Path};
 
 use super::{
-    PLACEHOLDER,
+    ConfigProblem, PLACEHOLDER,
     keys::{self, Key, Rule},
     sources,
 };
@@ -18,7 +18,7 @@ pub struct ConfigReader<'a> {
     folder: &'a Path,
     /// The secrets that the file only names, by key.
     pub fetched: BTreeMap<String, String>,
-    problems: Vec<String>,
+    problems: Vec<ConfigProblem>,
     warnings: Vec<String>,
 }
 
@@ -27,9 +27,9 @@ impl<'a> ConfigReader<'a> {
         ConfigReader { table, folder, fetched: BTreeMap::new(), problems: Vec::new(), warnings: Vec::new() }
     }
 
-    pub fn problem(&mut self, problem: impl Into<String>) {
+    pub fn problem(&mut self, key: impl Display, text: impl Into<String>) {
         if self.problems.len() < PROBLEMS_MAX {
-            self.problems.push(problem.into());
+            self.problems.push(ConfigProblem { key: key.to_string(), text: text.into() });
         }
     }
 
@@ -49,7 +49,7 @@ impl<'a> ConfigReader<'a> {
     }
 
     /// Returns all problems, in the order of reading.
-    pub fn into_problems(self) -> Vec<String> {
+    pub fn into_problems(self) -> Vec<ConfigProblem> {
         self.problems
     }
 
@@ -73,7 +73,10 @@ impl<'a> ConfigReader<'a> {
     pub fn flag(&mut self, section: &str, name: &str) -> Option<bool> {
         let Some(value) = self.value(section, name) else { return Some(false) };
         if !value.is_bool() {
-            self.problem(format!("{section}.{name} is {value}: give true or false, without quotes"));
+            self.problem(
+                format_args!("{section}.{name}"),
+                format!("{section}.{name} is {value}: give true or false, without quotes"),
+            );
         }
         value.as_bool()
     }
@@ -103,13 +106,17 @@ impl<'a> ConfigReader<'a> {
     pub fn members(&mut self) -> Option<Vec<&'a toml::Table>> {
         let Some(value) = self.value("cluster", "members") else {
             self.problem(
+                "cluster.members",
                 "cluster.members is missing: list the nodes the cluster begins with, one [[cluster.members]] each",
             );
             return None;
         };
         let tables: Option<Vec<_>> = value.as_array().map(|all| all.iter().filter_map(toml::Value::as_table).collect());
         let Some(tables) = tables.filter(|tables| value.as_array().is_some_and(|all| all.len() == tables.len())) else {
-            self.problem("cluster.members is not a list of tables: write one [[cluster.members]] for each node");
+            self.problem(
+                "cluster.members",
+                "cluster.members is not a list of tables: write one [[cluster.members]] for each node",
+            );
             return None;
         };
         Some(tables)
@@ -132,14 +139,14 @@ impl<'a> ConfigReader<'a> {
         for (section, value) in self.table {
             if !keys::SECTIONS.iter().any(|(known, _)| known == section) {
                 let sections = keys::SECTIONS.iter().map(|(name, _)| *name).filter(|name| !name.contains('.'));
-                self.problem(unknown("section", &format!("[{section}]"), section, sections, |name| {
-                    format!("[{name}]")
-                }));
+                let text = unknown("section", &format!("[{section}]"), section, sections, |name| format!("[{name}]"));
+                self.problem(section, text);
                 continue;
             }
             match value.as_table() {
                 Some(table) => self.refuse_unknown_in(section, section, table),
-                None => self.problem(format!("{section} is not a section: write [{section}] and its keys below it")),
+                None => self
+                    .problem(section, format!("{section} is not a section: write [{section}] and its keys below it")),
             }
         }
     }
@@ -156,7 +163,7 @@ impl<'a> ConfigReader<'a> {
                 let text = unknown("key", &format!("{shown}.{name}"), name, keys::names(section), |name| {
                     format!("{shown}.{name}")
                 });
-                self.problem(text);
+                self.problem(format_args!("{shown}.{name}"), text);
             }
         }
     }
@@ -187,7 +194,7 @@ impl<'a> ConfigReader<'a> {
         }
         let unit = if key.unit.is_empty() { String::new() } else { format!(" {}", key.unit) };
         let quotes = if value.is_str() { ", without quotes" } else { "" };
-        self.problem(format!("{shown} is {value}: give a whole number from {min} to {max}{unit}{quotes}"));
+        self.problem(shown, format!("{shown} is {value}: give a whole number from {min} to {max}{unit}{quotes}"));
         None
     }
 
@@ -206,23 +213,23 @@ impl<'a> ConfigReader<'a> {
         };
         let is_secret = matches!(key.rule, Rule::Secret | Rule::OptionalSecret);
         let fetched = value.as_table().filter(|_| is_secret).map(|source| sources::fetch(source, self.folder));
-        let fetched = fetched.transpose().map_err(|error| self.problem(format!("{shown}: {error}"))).ok()?;
+        let fetched = fetched.transpose().map_err(|error| self.problem(shown, format!("{shown}: {error}"))).ok()?;
         self.fetched.extend(fetched.clone().map(|text| (shown.to_owned(), text)));
         let Some(text) = fetched.as_deref().or(value.as_str()) else {
             let got = if is_secret { "not text" } else { &value.to_string() };
-            self.problem(format!("{shown} is {got}: give text in quotes"));
+            self.problem(shown, format!("{shown} is {got}: give text in quotes"));
             return None;
         };
         match key.rule {
             Rule::Choice { allowed, .. } => {
                 let choice = allowed.iter().find(|word| word.eq_ignore_ascii_case(text.trim()));
                 if choice.is_none() {
-                    self.problem(format!("{shown} is {text:?}: give one of {}", allowed.join(", ")));
+                    self.problem(shown, format!("{shown} is {text:?}: give one of {}", allowed.join(", ")));
                 }
                 choice.map(|word| (*word).to_owned())
             }
             Rule::TextGiven | Rule::Secret if text.trim().is_empty() => {
-                self.problem(format!("{shown} is empty: {}", lower_first(key.about)));
+                self.problem(shown, format!("{shown} is empty: {}", lower_first(key.about)));
                 None
             }
             _ => Some(text.to_owned()),
@@ -230,7 +237,7 @@ impl<'a> ConfigReader<'a> {
     }
 
     fn missing(&mut self, key: &Key, shown: &str) {
-        self.problem(format!("{shown} is missing: {}", lower_first(key.about)));
+        self.problem(shown, format!("{shown} is missing: {}", lower_first(key.about)));
     }
 }
 

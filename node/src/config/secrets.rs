@@ -22,7 +22,10 @@ pub fn bearer_key(
 ) -> Option<Secret> {
     let (from, text) = secret(reader, name, variable, env)?;
     if let Some(weakness) = weakness(&text) {
-        reader.problem(format!("{from} {weakness}: run `{}` to make a strong one", generator_of(name)));
+        reader.problem(
+            format_args!("keys.{name}"),
+            format!("{from} {weakness}: run `{}` to make a strong one", generator_of(name)),
+        );
         return None;
     }
     Some(Secret(text))
@@ -45,8 +48,10 @@ pub fn check_next_keys(
     ];
     for (name, [_, new]) in &kinds {
         if new.is_some() && kinds.iter().any(|(other, keys)| other != name && keys.contains(new)) {
-            reader
-                .problem(format!("keys.next_{name} is also a key of another kind: run `agora keys generate` for each"));
+            reader.problem(
+                format_args!("keys.next_{name}"),
+                format!("keys.next_{name} is also a key of another kind: run `agora keys generate` for each"),
+            );
         }
     }
 }
@@ -95,13 +100,18 @@ pub fn peer_secret(
 ) -> Option<[u8; 32]> {
     let (from, text) = secret(reader, name, variable, env)?;
     if text == PLACEHOLDER {
-        reader.problem(format!("{from} is still the placeholder: run `agora init` to make a strong one"));
+        reader.problem(
+            format_args!("keys.{name}"),
+            format!("{from} is still the placeholder: run `agora init` to make a strong one"),
+        );
         return None;
     }
     let bytes = from_hex(&text).filter(|bytes| bytes.iter().collect::<BTreeSet<_>>().len() >= KEY_DISTINCT_MIN);
     if bytes.is_none() {
-        reader
-            .problem(format!("{from} is not 64 random hex digits: run `{}` to make a strong one", generator_of(name)));
+        reader.problem(
+            format_args!("keys.{name}"),
+            format!("{from} is not 64 random hex digits: run `{}` to make a strong one", generator_of(name)),
+        );
     }
     bytes
 }
@@ -114,11 +124,17 @@ pub fn first_owner(reader: &mut ConfigReader<'_>) -> Option<Option<FirstOwner>> 
         return Some(None);
     }
     if !email.contains('@') {
-        reader.problem(format!("owner.email is {email:?}: give an e-mail address, or leave the whole section empty"));
+        reader.problem(
+            "owner.email",
+            format!("owner.email is {email:?}: give an e-mail address, or leave the whole section empty"),
+        );
         return None;
     }
     if !agora_api::is_password_hash(&password_hash) {
-        reader.problem("owner.password_hash is not a hash that `agora init` has written: give one, not the password");
+        reader.problem(
+            "owner.password_hash",
+            "owner.password_hash is not a hash that `agora init` has written: give one, not the password",
+        );
         return None;
     }
     Some(Some(FirstOwner { email, password_hash }))

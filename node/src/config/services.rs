@@ -50,14 +50,15 @@ fn hmrc(reader: &mut ConfigReader<'_>) -> Option<HmrcAccess> {
     };
 
     if !access.client_id.is_empty() && access.client_secret.is_empty() {
-        reader.problem("outbound.hmrc_client_id needs outbound.hmrc_client_secret");
+        reader.problem("outbound.hmrc_client_id", "outbound.hmrc_client_id needs outbound.hmrc_client_secret");
         return None;
     }
 
     // The numbers of HMRC's sandbox have no check digits.
     let is_mistyped = access.origin == agora_api::HMRC_URL && !is_british_vat_number(&access.own_number);
     if is_mistyped && !access.own_number.is_empty() {
-        reader.problem("outbound.hmrc_vat_number is no British VAT number: check its digits");
+        reader
+            .problem("outbound.hmrc_vat_number", "outbound.hmrc_vat_number is no British VAT number: check its digits");
         return None;
     }
     Some(access)
@@ -71,7 +72,10 @@ fn outbound(reader: &mut ConfigReader<'_>, folder: &Path) -> Option<OutboundClie
         authorities =
             CertificateDer::pem_file_iter(folder.join(&ca_file)).and_then(Iterator::collect).unwrap_or_default();
         if authorities.is_empty() {
-            reader.problem(format!("outbound.ca_file is {ca_file:?}: give a readable file with certificates in PEM"));
+            reader.problem(
+                "outbound.ca_file",
+                format!("outbound.ca_file is {ca_file:?}: give a readable file with certificates in PEM"),
+            );
             return None;
         }
     }
@@ -79,14 +83,17 @@ fn outbound(reader: &mut ConfigReader<'_>, folder: &Path) -> Option<OutboundClie
     let pem = reader.text("outbound", "ca")?;
     let given = CertificateDer::pem_slice_iter(pem.as_bytes()).collect::<Result<Vec<_>, _>>().unwrap_or_default();
     if given.is_empty() && !pem.is_empty() {
-        reader.problem("outbound.ca has no certificate: give the content of a PEM file");
+        reader.problem("outbound.ca", "outbound.ca has no certificate: give the content of a PEM file");
         return None;
     }
     authorities.extend(given);
 
     let client = OutboundClient::new(&proxy, authorities);
     if client.is_none() {
-        reader.problem("outbound.proxy is not the address of a proxy: give http:// or https://, a host and a port");
+        reader.problem(
+            "outbound.proxy",
+            "outbound.proxy is not the address of a proxy: give http:// or https://, a host and a port",
+        );
     }
     client
 }
@@ -95,7 +102,10 @@ fn origin(reader: &mut ConfigReader<'_>, section: &'static str, name: &'static s
     let origin = reader.text(section, name)?.trim_end_matches('/').to_ascii_lowercase();
     let is_imitation = name == "vies_url" && origin == VIES_MOCK;
     if !is_imitation && !is_secure_origin(&origin) {
-        reader.problem(format!("{section}.{name} is {origin:?}: give https:// and a host, without a path"));
+        reader.problem(
+            format_args!("{section}.{name}"),
+            format!("{section}.{name} is {origin:?}: give https:// and a host, without a path"),
+        );
         return None;
     }
     Some(origin)

@@ -40,6 +40,7 @@ fn general_settings(reader: &mut ConfigReader<'_>) -> Option<GeneralSettings> {
     });
     Some(GeneralSettings {
         set_up_at: None,
+        set_up_level: None,
         defaults_level: None,
         name: Some(name?),
         currency: Some(currency?),
@@ -64,7 +65,7 @@ fn checked<T>(
     let text = reader.text("shop", name)?;
     let value = parse(&text);
     if value.is_none() {
-        reader.problem(format!("shop.{name} is {text:?}: give {must_be}"));
+        reader.problem(format_args!("shop.{name}"), format!("shop.{name} is {text:?}: give {must_be}"));
     }
     value
 }

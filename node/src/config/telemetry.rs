@@ -51,8 +51,9 @@ pub fn telemetry(reader: &mut ConfigReader<'_>, folder: &Path) -> Option<Telemet
     let trace_one_in = reader.number("traces", "sample_one_in");
     let [dsn, environment] = ["dsn", "environment"].map(|name| reader.text("errors", name));
     let collector = url.zip(headers).map(|(url, headers)| collector(&url, &headers));
-    let [collector, error_tracker] = [collector, dsn.map(|dsn| error_tracker(&dsn))]
-        .map(|address| address?.map_err(|problem| reader.problem(problem)).ok());
+    let [collector, error_tracker] =
+        [collector, dsn.map(|dsn| error_tracker(&dsn).map_err(|problem| ("errors.dsn", problem)))]
+            .map(|address| address?.map_err(|(key, problem)| reader.problem(key, problem)).ok());
     let (access, dir, collector) = (access?, dir?, collector?);
     if collector.as_ref().is_some_and(|collector| collector.url.port() == Some(4317)) {
         reader.warning("traces.url has the usual port of gRPC: give the collector's port for HTTP, usually 4318");
@@ -74,13 +75,14 @@ fn web_address(text: &str) -> Option<Url> {
 }
 
 /// `headers` has the form of `OTEL_EXPORTER_OTLP_HEADERS`, in which vendors show them.
-fn collector(url: &str, headers: &str) -> Result<Option<IngestAddress>, &'static str> {
+fn collector(url: &str, headers: &str) -> Result<Option<IngestAddress>, (&'static str, &'static str)> {
     if url.trim().is_empty() {
         return Ok(None);
     }
-    let mut url = web_address(url).ok_or("traces.url is not a URL: give one such as http://localhost:4318")?;
+    let mut url =
+        web_address(url).ok_or(("traces.url", "traces.url is not a URL: give one such as http://localhost:4318"))?;
     if !url.username().is_empty() || url.password().is_some() || url.query().is_some() {
-        return Err("traces.url has a user, a password or a query: give credentials in traces.headers");
+        return Err(("traces.url", "traces.url has a user, a password or a query: give credentials in traces.headers"));
     }
     let path = format!("{}/v1/traces", url.path().trim_end_matches('/').trim_end_matches("/v1/traces"));
     url.set_path(&path);
@@ -90,7 +92,8 @@ fn collector(url: &str, headers: &str) -> Result<Option<IngestAddress>, &'static
         HeaderName::try_from(name.trim()).ok().zip(HeaderValue::from_bytes(&value).ok())
     };
     let headers: Option<HeaderMap> = headers.split(',').filter(|pair| !pair.trim().is_empty()).map(header).collect();
-    let headers = headers.ok_or("traces.headers is not a list of headers: give name=value,name=value")?;
+    let headers =
+        headers.ok_or(("traces.headers", "traces.headers is not a list of headers: give name=value,name=value"))?;
     Ok(Some(IngestAddress { url, headers }))
 }
 

@@ -22,7 +22,7 @@ fn good() -> String {
 }
 
 fn parse(text: &str) -> Result<Config, Vec<String>> {
-    Config::parse(Path::new("conf/n1.toml"), text, &|_| None).map_err(|error| error.problems().to_vec())
+    Config::parse(Path::new("conf/n1.toml"), text, &|_| None).map_err(|error| error.problems())
 }
 
 /// Checks that `text` is rejected with exactly these problems.

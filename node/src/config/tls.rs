@@ -60,10 +60,14 @@ pub fn tls(reader: &mut ConfigReader<'_>, folder: &Path, host: Option<&str>) -> 
     let issuer = issuer(reader, folder, host);
     let (ca, http_name) = (reader.text("tls", "ca")?, reader.text("tls", "http_name")?);
     if peer.is_some() && ca.is_empty() {
-        reader.problem("tls.ca is empty, but tls.peer_certificate is given: give the file with the CA of the nodes");
+        reader.problem(
+            "tls.ca",
+            "tls.ca is empty, but tls.peer_certificate is given: give the file with the CA of the nodes",
+        );
     }
     if !http_name.is_empty() && rustls::pki_types::DnsName::try_from(http_name.as_str()).is_err() {
-        reader.problem(format!("tls.http_name is {http_name:?}: give a host name such as shop.example"));
+        reader
+            .problem("tls.http_name", format!("tls.http_name is {http_name:?}: give a host name such as shop.example"));
     }
     (reader.problem_count() == before).then(|| TlsSettings {
         http,
@@ -93,9 +97,10 @@ fn port(reader: &mut ConfigReader<'_>, folder: &Path, port: &str) -> Option<Port
         (false, false) => Some(PortTls { certificate: folder.join(certificate), key: folder.join(key), accepts_plain }),
         (is_without_certificate, _) => {
             let (missing, given) = if is_without_certificate { ("certificate", "key") } else { ("key", "certificate") };
-            reader.problem(format!(
-                "tls.{port}_{missing} is empty, but tls.{port}_{given} is given: give both files, or none"
-            ));
+            reader.problem(
+                format_args!("tls.{port}_{missing}"),
+                format!("tls.{port}_{missing} is empty, but tls.{port}_{given} is given: give both files, or none"),
+            );
             None
         }
     }

@@ -64,7 +64,7 @@ pub async fn run(args: &BundleArgs) -> anyhow::Result<()> {
         // An invalid value may be a secret in a wrong line.
         Some(Err(error)) => {
             let keys = error.values.0.iter().map(|value| value.key.as_str());
-            let named = Vec::from_iter(keys.filter(|key| error.problems().iter().any(|one| one.contains(*key))));
+            let named = Vec::from_iter(keys.filter(|key| error.keys().any(|wrong| wrong == *key)));
             nodes["invalid_file"] = json!({"problems": error.problems().len(), "keys": named});
         }
         _ => {}

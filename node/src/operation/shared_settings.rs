@@ -125,7 +125,7 @@ fn refuse_useless(config: &Config, changes: &SharedChanges) -> anyhow::Result<()
     );
 
     for weak in weak_settings(&config.values) {
-        let is_changed = changes.keys().any(|key| weak.message.starts_with(key));
+        let is_changed = weak.key.is_some_and(|key| changes.contains_key(&key));
         ensure!(!(is_changed && config.operation.is_production), "in production, {}", weak.message);
     }
 

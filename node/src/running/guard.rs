@@ -43,7 +43,7 @@ impl InspectedFile {
     pub fn read(path: &Path) -> Self {
         let (values, loaded) = match Config::load(path) {
             Ok(config) => (config.values.clone(), NodeTls::load(&config.tls).map(|tls| (config, tls))),
-            Err(error) => (error.values.clone(), Err(error.problems().to_vec())),
+            Err(error) => (error.values.clone(), Err(error.problems())),
         };
         Self { path: path.to_owned(), values, loaded }
     }
@@ -80,8 +80,7 @@ fn judge(values: &EffectiveValues, host: Option<&HostFacts>) -> (Vec<ConfigFindi
         host.into_iter().flat_map(HostFacts::findings).partition(|finding| !has_data || finding.check == "root");
 
     // A node with another profile may have shared a weak value.
-    let is_shared =
-        |weak: &ConfigFinding| weak.message.split(' ').next().is_some_and(|key| values.source(key).is_cache());
+    let is_shared = |weak: &ConfigFinding| weak.key.as_ref().is_some_and(|key| values.source(key).is_cache());
     let (shared, own): (Vec<_>, Vec<_>) = weak_settings(values).into_iter().partition(is_shared);
     ([own, refused].concat(), [shared, tolerated].concat())
 }
@@ -109,7 +108,8 @@ pub fn weak_settings(values: &EffectiveValues) -> Vec<ConfigFinding> {
             _ if is_service && is_sandbox(text) => ("sandbox", "is a sandbox or a test server: remove the key"),
             _ => continue,
         };
-        found.push(ConfigFinding::new(check, format!("{key} {message}")));
+        found
+            .push(ConfigFinding { key: Some(key.to_owned()), ..ConfigFinding::new(check, format!("{key} {message}")) });
     }
     found
 }
@@ -233,7 +233,9 @@ mod tests {
         ] {
             assert_eq!(refused(values(&[(section, name, value.into())])), expected, "{value}");
         }
-        assert_eq!(refused(values(&[("notifications", "preview", true.into())])), "sandbox");
+        let previews = values(&[("notifications", "preview", true.into())]);
+        assert_eq!(weak_settings(&previews)[0].key.as_deref(), Some("notifications.preview"));
+        assert_eq!(refused(previews), "sandbox");
         let key = toml::Value::from(random_hex(32).unwrap());
         assert_eq!(refused(values(&[("keys", "peer", key.clone()), ("keys", "admin", key)])), "keys");
     }

@@ -6,7 +6,7 @@ use agora_api::{S3Store, SharedValues, shared_settings::CachedSettings};
 
 use super::cache::SettingsCache;
 use crate::config::{
-    Config, ConfigError,
+    Config, ConfigError, ConfigProblem,
     keys::{self, Rule},
     values::{ValueSource, masked},
     variable,
@@ -38,7 +38,7 @@ pub fn load(path: &Path, file: &toml::Table, beginning: &str) -> Result<Config, 
             config.shared_faults.extend(cache.fault());
             config.warnings.extend(config.shared_faults.clone());
         }
-        Err(error) => error.problems.extend(cache.fault()),
+        Err(error) => error.problems.extend(cache.fault().map(ConfigProblem::from)),
     }
     loaded
 }
@@ -54,13 +54,13 @@ fn without_public_ports(
     settings: &CachedSettings,
     error: &ConfigError,
 ) -> Option<Config> {
-    let lacks_domain = |problem: &&String| problem.contains("acme.") && !file.contains_key("acme");
+    let lacks_domain = |problem: &&ConfigProblem| problem.key.starts_with("acme.") && !file.contains_key("acme");
     let problem = error.problems.iter().find(lacks_domain)?;
     let mut file = file.clone();
     file.get_mut("http")?.as_table_mut()?.remove("public")?;
 
     let mut config = tolerant(path, &file, settings).ok()?;
-    config.shared_faults.push(format!("the public ports stay closed: {}", masked(problem)));
+    config.shared_faults.push(format!("the public ports stay closed: {}", masked(&problem.text)));
     Some(config)
 }
 
@@ -80,8 +80,8 @@ pub fn tolerant(path: &Path, file: &toml::Table, settings: &CachedSettings) -> R
             Err(error) => error,
         };
 
-        let problems = masked(&error.problems.join("; "));
-        let omitted = suspects(&values, &problems);
+        let problems = masked(&error.problems().join("; "));
+        let omitted = suspects(&values, &error);
         values.retain(|key, _| !omitted.contains(key));
         faults.push(format!("this node ignores the shared {}: {problems}", omitted.join(", ")));
         first_error.get_or_insert(error);
@@ -100,15 +100,14 @@ pub fn tolerant(path: &Path, file: &toml::Table, settings: &CachedSettings) -> R
 
 /// A key service that fails once must not cost a node its shared values.
 fn lacks_a_secret(error: &ConfigError) -> bool {
-    let mut keys = error.problems.iter().filter_map(|problem| problem.split_once(": "));
-    keys.any(|(key, _)| matches!(error.values.source(key), ValueSource::SecretFile | ValueSource::Command))
+    error.keys().any(|key| matches!(error.values.source(key), ValueSource::SecretFile | ValueSource::Command))
 }
 
 /// Returns the keys that the problems name, or all if they name none.
-fn suspects(values: &SharedValues, problems: &str) -> Vec<String> {
+fn suspects(values: &SharedValues, error: &ConfigError) -> Vec<String> {
     let is_named = |key: &&String| {
         let section = LINKED.into_iter().find(|section| key.starts_with(section));
-        problems.contains(section.unwrap_or(key))
+        error.keys().any(|wrong| wrong == key.as_str() || section.is_some_and(|section| wrong.starts_with(section)))
     };
     let named: Vec<String> = values.keys().filter(is_named).cloned().collect();
     if named.is_empty() { values.keys().cloned().collect() } else { named }
@@ -121,12 +120,12 @@ pub fn strict(path: &Path, file: &toml::Table, values: &SharedValues) -> Result<
     let mut config = Config::of_table(path, &table, &variable)?;
 
     if let Some(key) = added.iter().find(|key| !fits_a_request(key, &values[*key])) {
-        return Err(ConfigError::new(path, vec![format!("{key} cannot be part of a request: check its characters")]));
+        return Err(ConfigError::of_key(path, key, format!("{key} cannot be part of a request: check its characters")));
     }
     if added.iter().any(|key| key.starts_with("media."))
         && let Some(Err(reason)) = config.media.s3.clone().map(S3Store::new)
     {
-        return Err(ConfigError::new(path, vec![format!("media.store cannot be used: {reason}")]));
+        return Err(ConfigError::of_key(path, "media.store", format!("media.store cannot be used: {reason}")));
     }
 
     for value in &mut config.values.0 {

@@ -74,6 +74,17 @@ fn unknown_and_invalid_values_prevent_neither_a_start_nor_a_change() {
 }
 
 #[test]
+fn an_invalid_value_that_quotes_another_key_does_not_drop_that_key() {
+    let (_dir, file) = saved(&draft().render_short());
+    let shared = values("log.slow_ms=log.level; log.level=warn");
+    NodeFiles::read(&file).unwrap().update(&|settings| settings.inherited.clone_from(&shared)).unwrap();
+
+    let config = Config::load(&file).unwrap();
+    assert_eq!(config.values.revealed("log.level"), "warn");
+    assert_eq!(config.shared_faults.len(), 1, "{:?}", config.shared_faults);
+}
+
+#[test]
 fn a_node_keeps_a_domain_that_its_file_needs_and_starts_with_a_damaged_cache() {
     let data = tempfile::tempdir().unwrap();
     let changed = vec![("http", "public", "https://127.0.0.1:8443".into())];

@@ -21,6 +21,8 @@ const OLDEST_STAFF_MAX: usize = 1_000;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConfigFinding {
     pub check: String,
+    /// The key of the setting, if the check is about one.
+    pub key: Option<String>,
     pub message: String,
 }
 
@@ -56,7 +58,7 @@ impl ConfigFinding {
     pub(crate) const RECOVERY_FILE_OUTDATED: &str = "recovery_file_outdated";
 
     pub fn new(check: &str, message: impl Into<String>) -> Self {
-        Self { check: check.to_owned(), message: message.into() }
+        Self { check: check.to_owned(), key: None, message: message.into() }
     }
 
     pub fn is_error(&self, is_production: bool) -> bool {
