@@ -302,7 +302,7 @@ impl CaseChange<'_> {
     /// Adds the flags that other cases and refunds have caused since the case was opened.
     fn review(&mut self) -> FlowResult<()> {
         let (view, rules) = (self.checkout.view()?, self.checkout.applied_rules()?);
-        Ok(view.review_case(self.id, &mut self.case, &self.orders, rules.pricing.set())?)
+        Ok(view.review_case(self.id, &mut self.case, &self.orders, &rules)?)
     }
 
     /// Ends the case, and releases what it holds unless it is settled.

@@ -14,7 +14,9 @@ use agora_domain::{
     country::iso_code,
     fields::{FieldEntry, FieldOwner, FieldValues, values_of},
     order::PaymentMethod,
-    pricing::{Bill, canonical_place, normal_postcode, overseas_code, place_codes, region_by_postcode},
+    pricing::{
+        Bill, BillLine, KeptLine, canonical_place, normal_postcode, overseas_code, place_codes, region_by_postcode,
+    },
     purchase::{Purchase, TaxedBy},
 };
 use agora_storage::{Error, Result};
@@ -65,6 +67,8 @@ pub(super) struct JudgedCart<'a> {
     pub is_final: bool,
     total: Money,
     bill: Option<&'a Bill>,
+    /// The price after discounts of the kept goods, if these are not all of the bill.
+    kept_minor: Option<i64>,
     order: Option<&'a Order>,
     weight_g: OnceCell<i64>,
     /// The value and the number of its gift cards.
@@ -85,6 +89,7 @@ impl<'a> JudgedCart<'a> {
             is_final: false,
             total: bill.grand_total(),
             bill: Some(bill),
+            kept_minor: None,
             order: None,
             weight_g: OnceCell::new(),
             gift_cards: OnceCell::new(),
@@ -104,11 +109,31 @@ impl<'a> JudgedCart<'a> {
             is_final: true,
             total: order.total,
             bill: order.bill(),
+            kept_minor: None,
             order: Some(order),
             weight_g: OnceCell::new(),
             gift_cards: OnceCell::new(),
             promotion_codes: OnceCell::new(),
         }
+    }
+
+    /// The state of the order, such as its status, is unknown. So it neither meets nor misses a condition.
+    pub fn of_kept(order: &'a Order, kept: &[KeptLine]) -> Self {
+        let bill = order.bill();
+        let mut cart = Self { lines: Vec::new(), order: None, ..Self::of_order(order) };
+        let mut discounted_minor = 0;
+        cart.total.minor = bill.and_then(|bill| bill.shipping.as_ref()).map_or(0, |fee| fee.payable_minor);
+
+        for line in kept.iter().filter(|line| !line.is_gift(order)) {
+            let sold = &order.lines[line.at()];
+            let billed = bill.map(|bill| &bill.lines[line.at()]);
+            discounted_minor += line.share_of(order, sold.total.minor - billed.map_or(0, BillLine::discount_minor));
+            cart.total.minor += line.share_of(order, billed.map_or(sold.total.minor, |billed| billed.payable_minor));
+
+            let price_minor = line.at_own_price(order, sold.unit_price.minor);
+            cart.lines.push(JudgedLine::new(sold.sku, line.quantity, price_minor, order.line_fields(line.at())));
+        }
+        Self { kept_minor: Some(discounted_minor), ..cart }
     }
 
     fn parcel(&self) -> impl Iterator<Item = &Self> {
@@ -125,7 +150,8 @@ impl<'a> JudgedCart<'a> {
     }
 
     fn discounted_minor(&self) -> i64 {
-        self.bill.map_or(self.total.minor, |bill| bill.items_minor() - bill.discount_minor())
+        let billed = || self.bill.map_or(self.total.minor, |bill| bill.items_minor() - bill.discount_minor());
+        self.kept_minor.unwrap_or_else(billed)
     }
 
     fn sum(&self, of_unit: impl Fn(&JudgedLine<'_>) -> i64) -> i64 {
@@ -461,7 +487,7 @@ impl<'a> Judge<'a> {
         self.clock.get_or_init(read).ok_or(Doubt::Failed)
     }
 
-    fn read<T>(&self, result: Result<T>) -> Option<T> {
+    pub fn read<T>(&self, result: Result<T>) -> Option<T> {
         result.map_err(|error| self.error.set(Some(error))).ok()
     }
 }

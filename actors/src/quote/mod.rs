@@ -11,6 +11,7 @@ mod buyer;
 mod cart;
 mod delivery;
 mod judge;
+mod kept;
 mod listed;
 mod own_fields;
 mod shared_limits;

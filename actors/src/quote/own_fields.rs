@@ -183,7 +183,7 @@ fn agreed(supply: &Supply<'_>, purchase: &Purchase, position: usize) -> Option<V
 }
 
 /// Returns the units of each fee that the values of some lines need, beyond those among the lines.
-fn missing_fees(rules: &ShopRules, lines: &[(SkuId, u32, &[FieldEntry])]) -> BTreeMap<SkuId, u32> {
+pub(super) fn missing_fees(rules: &ShopRules, lines: &[(SkuId, u32, &[FieldEntry])]) -> BTreeMap<SkuId, u32> {
     let mut missing = BTreeMap::<SkuId, u32>::new();
     for &(_, units, entries) in lines {
         for fee in rules.fields.fees(entries) {

@@ -258,7 +258,7 @@ impl ReadView {
         }
         let mut with_hold = orders.to_vec();
         with_hold[0] = Arc::new(orders[0].with_case(&case.hold(id))?);
-        self.review_case(id, &mut case, &with_hold, rules.pricing.set())?;
+        self.review_case(id, &mut case, &with_hold, rules)?;
         case.flags.extend(self.buyer_patterns(orders, context)?);
         self.add_evidence(&mut case, &request.evidence)?;
         case.enter(CaseStatus::Requested, "", context);

@@ -130,7 +130,7 @@ impl ReadView {
 
     /// Returns a document as it was after an entry. The present one stands in for a version that only the
     /// archive of the feed has.
-    pub(super) fn known_as_of<T: DocumentBody>(&self, id: Uid, index: u64) -> Result<Option<T>> {
+    pub(crate) fn known_as_of<T: DocumentBody>(&self, id: Uid, index: u64) -> Result<Option<T>> {
         if self.has_earlier_version(id, index)? { self.kept_content_as_of(id, index) } else { self.content(id) }
     }
 

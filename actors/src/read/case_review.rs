@@ -18,6 +18,7 @@ use agora_domain::{
 use agora_storage::Result;
 
 use super::{OrderFilter, ReadView, RowPage};
+use crate::rules::ShopRules;
 
 /// Number of an account's latest shipped orders back to which patterns are searched. Other orders cost
 /// the buyer nothing, so they must not displace these.
@@ -33,11 +34,11 @@ impl ReadView {
     ///
     /// # Errors
     /// Storage errors.
-    pub fn add_present_flags(&self, id: Uid, case: &mut Aftersale, rules: &RuleSet) -> Result<()> {
+    pub fn add_present_flags(&self, id: Uid, case: &mut Aftersale, rules: &ShopRules) -> Result<()> {
         if case.is_unsettled() {
             self.review_case(id, case, &self.order_with_originals(case.order_id)?, rules)
         } else if case.refunds.iter().any(|refund| refund.status == RefundStatus::Requested) {
-            self.review_level(case, &self.order_with_originals(case.order_id)?, rules)
+            self.review_level(case, &self.order_with_originals(case.order_id)?, rules.pricing.set())
         } else {
             Ok(())
         }
@@ -50,8 +51,9 @@ impl ReadView {
         id: Uid,
         case: &mut Aftersale,
         orders: &[Arc<Order>],
-        rules: &RuleSet,
+        shop_rules: &ShopRules,
     ) -> Result<()> {
+        let rules = shop_rules.pricing.set();
         let Some(first) = orders.last().filter(|_| self.state().feature_level >= AUDIT_LEVEL) else { return Ok(()) };
         case.find_compensation(orders, &self.refunds_of_exchanges(orders)?);
         if orders.iter().any(|order| !order.reversals().is_empty()) {
@@ -73,20 +75,35 @@ impl ReadView {
         }
         let units = self.kept_units(id, case, orders)?;
         let articles = self.exchanged_articles(case, bill, &units)?;
-        // The sale had no shipping method, so only the present rules know a fee.
-        let keeps_only_gifts = self.keeps_only_gift_parcel(first, &units, rules)?;
         let rules = &self.rules_at_sale(first, rules)?;
-        if case.loses_threshold(orders, &units, rules)
-            || case.moves_discount(orders, &articles, rules)
-            || keeps_only_gifts
-            || self.loses_condition(first, &units, rules)?
-        {
+        let loses_benefit = case.lowers_purchase(orders, &units) && self.leaves_shortfall(first, &units, shop_rules)?;
+        if loses_benefit || case.moves_discount(orders, &articles, rules) {
             case.flag(CaseFlag::ThresholdLost);
         }
         if case.avoids_shipping_fee(orders, &units, &articles, rules) {
             case.flag(CaseFlag::HigherShipping);
         }
         Ok(())
+    }
+
+    /// Other open cases count as granted or withdrawn, whichever is worse for the shop.
+    fn leaves_shortfall(&self, first: &Order, units: &[KeptUnits], rules: &ShopRules) -> Result<bool> {
+        let has_pending = units.iter().any(|kept| kept.fate == UnitsFate::Pending);
+        for keeps_pending in [false].into_iter().chain(has_pending.then_some(true)) {
+            let has = |fate: UnitsFate| keeps_pending || fate != UnitsFate::Pending;
+            let kept = KeptUnits::lines(first, units, |fate| has(fate) && fate != UnitsFate::Compensated);
+
+            // A refund of units withholds the price of gifts and free units, but knows only refunded units.
+            let unrefunded = KeptUnits::lines(first, units, has);
+            let of_line = |id: u32| unrefunded.iter().filter(|line| line.line_id == id).map(|line| line.quantity).sum();
+            let withheld_minor = first.owed_for_benefits(of_line);
+
+            let lacks_money = self.shortfall_minor(rules, first, &kept, withheld_minor)? != Some(0);
+            if lacks_money || self.broken_rule(rules, first, &first.sold_lines(), &kept)?.is_some() {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     pub(crate) fn review_level(&self, case: &mut Aftersale, orders: &[Arc<Order>], rules: &RuleSet) -> Result<()> {

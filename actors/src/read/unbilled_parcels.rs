@@ -6,7 +6,7 @@ use std::sync::Arc;
 use agora_domain::{
     Money, Order,
     address::Address,
-    aftersales::{Aftersale, KeptUnits, UnitsFate},
+    aftersales::Aftersale,
     pricing::{Article, RuleSet},
 };
 use agora_storage::Result;
@@ -47,15 +47,6 @@ impl ReadView {
         }
         let is_unbilled = has_parcel(&gifts) && self.is_sold_without_parcel(sale)?;
         Ok(is_unbilled.then(|| fee_minor(rules, &gifts, sale, sale.address()).unwrap_or(0)))
-    }
-
-    /// Whether the buyer may keep nothing but gifts, whose parcel would have cost a fee.
-    pub(super) fn keeps_only_gift_parcel(&self, sale: &Order, units: &[KeptUnits], rules: &RuleSet) -> Result<bool> {
-        let is_gift = |kept: &KeptUnits| sale.bill().is_some_and(|bill| bill.lines[kept.line_id as usize - 1].gift);
-        let keeps_purchase = units.iter().any(|kept| !is_gift(kept) && matches!(kept.fate, UnitsFate::Kept(_)));
-        Ok(!keeps_purchase
-            && units.iter().any(is_gift)
-            && self.gift_parcel_minor(sale, rules)?.is_some_and(|minor| minor > 0))
     }
 
     /// Judges only the parcels of this module. Moving any other order is harmless here.

@@ -6,12 +6,13 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use super::{
-    case::{Aftersale, CaseType},
+    case::{Aftersale, CaseLine, CaseType},
     payback::first_line,
 };
 use crate::{
     id::{SkuId, Uid},
     order::Order,
+    pricing::KeptLine,
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -36,6 +37,18 @@ pub struct KeptUnits {
 }
 
 impl KeptUnits {
+    /// Returns those of some units of the purchase `first` whose fate `counts`. No exchange raises their price.
+    pub fn lines(first: &Order, units: &[Self], counts: impl Fn(UnitsFate) -> bool) -> Vec<KeptLine> {
+        let mut quantities = BTreeMap::<(u32, i64), u32>::new();
+        for kept in units.iter().filter(|kept| counts(kept.fate)) {
+            let price_minor = kept.price_minor.min(first.buyer_price_minor(kept.line_id));
+            *quantities.entry((kept.line_id, price_minor)).or_default() += kept.quantity;
+        }
+
+        let lines = quantities.into_iter();
+        lines.map(|((line_id, price_minor), quantity)| KeptLine { line_id, quantity, price_minor }).collect()
+    }
+
     /// Returns the units in `orders[0]`, without those that a shipped replacement has taken over and
     /// those that the case `own` refunds. `cases` has the case of each hold of that order.
     ///
@@ -87,6 +100,18 @@ impl KeptUnits {
 }
 
 impl Aftersale {
+    /// Whether the buyer keeps less, or cheaper goods, after this case. `units` are those of its purchase.
+    pub fn lowers_purchase(&self, orders: &[Arc<Order>], units: &[KeptUnits]) -> bool {
+        let is_cheaper = |line: &CaseLine| {
+            let line_id = first_line(orders, line.line_id);
+            let price_minor = orders[orders.len() - 1].buyer_price_minor(line_id);
+            let new = line.exchange.as_ref().map(|new| new.sku_id).filter(|new| *new != line.sku_id);
+            let mut replacing = units.iter().filter(|kept| kept.line_id == line_id && kept.price_minor < price_minor);
+            new.is_some_and(|new| replacing.any(|kept| kept.fate == UnitsFate::Kept([new; 2])))
+        };
+        self.refunds_units() || self.is_large_compensation() || self.lines.iter().any(is_cheaper)
+    }
+
     /// One cent less than the whole value must not avoid the review of a refund.
     pub(super) fn is_large_compensation(&self) -> bool {
         matches!(self.kind, CaseType::RefundOnly | CaseType::Claim)

@@ -22,7 +22,6 @@ mod revocation;
 mod settings;
 mod status;
 mod steps;
-mod thresholds;
 mod withholding;
 
 pub use self::{
@@ -46,4 +45,3 @@ pub use self::{
     status::CaseStatus,
     steps::CaseContext,
 };
-pub use thresholds::has_lost_free_shipping;

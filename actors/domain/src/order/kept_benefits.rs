@@ -23,7 +23,7 @@ impl Order {
     }
 
     /// Returns the amount that the buyer owes for the gifts and free units among the `kept` units of each line.
-    pub(crate) fn owed_for_benefits(&self, kept: impl Fn(u32) -> u32 + Copy) -> i64 {
+    pub fn owed_for_benefits(&self, kept: impl Fn(u32) -> u32 + Copy) -> i64 {
         self.value_of_benefits(kept, with_added_tax)
     }
 
@@ -166,17 +166,6 @@ impl Order {
                 discounts.iter().any(|discount| discount.promotion == *position)
                     && owed_for_units(bill, *position, offer, kept, with_added_tax) > 0
             })
-    }
-
-    /// Whether the `kept` units earn less of an offer of free units than the `sold` ones.
-    pub(crate) fn earns_fewer_units(&self, sold: impl Fn(u32) -> u32, kept: impl Fn(u32) -> u32) -> bool {
-        let Some((bill, terms)) = self.bill().zip(self.promotion_terms()) else { return false };
-        terms.unit_offers.iter().any(|(position, offer)| {
-            let AppliedPromotion { amount_minor, line_ids, .. } = &bill.promotions[*position as usize];
-            let earned =
-                |units: &dyn Fn(u32) -> u32| offer.earned_minor(*amount_minor, line_ids.iter().map(|id| units(*id)));
-            earned(&kept) < earned(&sold)
-        })
     }
 }
 

@@ -31,7 +31,7 @@ pub use self::{
     bill::{
         AppliedPromotion, Bill, BillLine, BillPresale, BillSettings, BillShipping, FeePart, GiftCondition, LineDiscount,
     },
-    calculation::{Agreement, PlacedGoods, price, spread},
+    calculation::{Agreement, KeptLine, PlacedGoods, PriceGap, price, spread},
     conflicts::{CatalogueTree, PromotionConflict, conflicts},
     manual::{MANUAL_CODE, ManualDiscount, ManualTerms},
     priced::{CouponUse, Priced, RejectedRule},

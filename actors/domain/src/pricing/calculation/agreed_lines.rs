@@ -1,12 +1,15 @@
-//! The lines of an edited order, before their discounts.
+//! The lines of an edited order, which the ordinary calculation then prices.
 //!
 //! Added units join a line of their SKU if they have the same values and terms, and are otherwise a line of their
 //! own. A lower quantity removes the latest units first, so it undoes an earlier addition.
+
+use std::sync::Arc;
 
 use super::{
     agreed_offers::{AgreedOffer, offers_for_added},
     agreement::EditPricing,
     arithmetic::round,
+    price_with,
     worksheet::{line_id, no_price},
 };
 use crate::{
@@ -15,7 +18,11 @@ use crate::{
     fields::values_of,
     money::Money,
     order::LINES_MAX,
-    pricing::{Article, BillLine, TierUse, WHOLE_PPM, basket::AgreedLine},
+    pricing::{
+        Article, Availability, Basket, BillLine, Priced, TaxDeduction, TierUse, WHOLE_PPM,
+        basket::{AgreedBasket, AgreedLine},
+    },
+    rejection::Rejection,
 };
 
 impl AgreedLine {
@@ -29,7 +36,7 @@ impl AgreedLine {
             && self.offers == other.offers
     }
 
-    fn add(&mut self, units: u32) {
+    pub(super) fn add(&mut self, units: u32) {
         self.billed.quantity += units;
         self.billed.total_minor = self.billed.unit_price_minor.saturating_mul(self.billed.quantity.into());
     }
@@ -88,6 +95,34 @@ impl EditPricing<'_> {
         Ok(lines)
     }
 
+    pub fn price_lines(
+        &self,
+        offers: &[AgreedOffer],
+        lines: &[AgreedLine],
+        availability: &dyn Availability,
+    ) -> Result<Priced, Rejection> {
+        let order = &self.agreement.order;
+        let promotions = order.bill().into_iter().flat_map(|bill| &bill.promotions);
+        let billed = order.bill().into_iter().flat_map(|bill| &bill.lines);
+        let gifts = billed.enumerate().filter(|(_, line)| line.gift);
+        let agreed = AgreedBasket {
+            lines: lines.to_vec(),
+            admitted: offers.iter().filter(|one| !one.is_new_coupon()).map(|one| one.offer.id).collect(),
+            coupons: promotions.filter_map(|applied| Some((applied.coupon_code.clone()?, applied.id))).collect(),
+            gifts: gifts.map(|(at, line)| undiscounted(line, order.tax_deduction(at))).collect(),
+            has_tax_basis: order.tax().is_some(),
+            shipping: self.shipping().unwrap_or_default(),
+        };
+        let basket = Basket {
+            lines: lines.iter().map(|line| (line.article.clone(), line.billed.quantity)).collect(),
+            agreed: Some(Arc::new(agreed)),
+            ..self.basket.clone()
+        };
+
+        let active: Vec<_> = offers.iter().map(|one| one.offer.clone()).collect();
+        price_with(self.rules, &active, &basket, availability)
+    }
+
     fn query(&self, article: &Article, quantity: u32) -> PriceQuery<'_> {
         PriceQuery {
             sku: article.sku,
@@ -102,7 +137,7 @@ impl EditPricing<'_> {
 
     /// Returns the line at a position of the order, whose SKU now has `quantity` units in all lines. Its
     /// price changes only if the lists of its time had another one for that quantity.
-    fn kept_line(&self, offers: &[AgreedOffer], article: &Article, quantity: u32, at: usize) -> AgreedLine {
+    pub fn kept_line(&self, offers: &[AgreedOffer], article: &Article, quantity: u32, at: usize) -> AgreedLine {
         let order = &self.agreement.order;
         let date = self.agreement.dates.lines[at];
         let sold = order.bill().map(|bill| &bill.lines[at]);
@@ -188,4 +223,15 @@ impl EditPricing<'_> {
             date: self.agreement.today,
         })
     }
+}
+
+/// Returns a line without its discounts, and with the prices that it had before a deduction of the home tax.
+fn undiscounted(line: &BillLine, deduction: Option<TaxDeduction>) -> BillLine {
+    let mut line = BillLine { discounts: Vec::new(), tax_minor: 0, payable_minor: 0, ..line.clone() };
+    if let Some(stated) = deduction {
+        line.list_price_minor = stated.list_price_minor;
+        line.unit_price_minor = stated.price_minor;
+        line.total_minor = stated.price_minor.saturating_mul(line.quantity.into());
+    }
+    line
 }

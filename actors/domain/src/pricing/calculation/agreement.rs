@@ -6,18 +6,14 @@
 
 use std::{cmp::Ordering, collections::BTreeMap, sync::Arc};
 
-use super::{
-    price_with,
-    shipping::{fee, size},
-};
+use super::shipping::{fee, size};
 use crate::{
     address::{Address, PricedPlace},
     id::{PrefixedId, SkuId, Uid},
     order::{Order, TermsDate, TermsDates},
     pricing::{
-        AppliedPromotion, Article, Availability, Basket, BillLine, Buyer, Priced, PricingRules, RejectionReason,
-        RuleSet, TaxBasis, TaxDecision, TaxDeduction, TaxFacts, TierUse,
-        basket::{AgreedBasket, AgreedShipping},
+        AppliedPromotion, Article, Availability, Basket, Buyer, Priced, PricingRules, RejectionReason, RuleSet,
+        TaxBasis, TaxDecision, TaxDeduction, TaxFacts, TierUse, basket::AgreedShipping,
     },
     rejection::Rejection,
 };
@@ -62,10 +58,7 @@ impl Agreement {
         mut basket: Basket,
         availability: &dyn Availability,
     ) -> Result<(Priced, TermsDates), Rejection> {
-        // An agent gets either the prices of the tier or the credit, and never both.
-        if basket.buyer.tier_use != TierUse::Restock {
-            basket.buyer.tier_use = if self.order.has_credit() { TierUse::Credit } else { TierUse::Prices };
-        }
+        basket.buyer.tier_use = self.tier_use(basket.buyer.tier_use == TierUse::Restock);
         let rules = PricingRules::new(self.rules_for(present.set(), &basket));
         let price = |basket: &Basket| {
             EditPricing { agreement: self, present, rules: &rules, basket }.price_within_limits(availability)
@@ -75,6 +68,15 @@ impl Agreement {
         let (priced, dates) = price(&basket)?;
         basket.tax.is_above_maximum = priced.is_above_maximum();
         if basket.tax.is_above_maximum { price(&basket) } else { Ok((priced, dates)) }
+    }
+
+    /// An agent gets either the prices of the tier or the credit, and never both.
+    pub(super) fn tier_use(&self, is_restock: bool) -> TierUse {
+        match (is_restock, self.order.has_credit()) {
+            (true, _) => TierUse::Restock,
+            (false, true) => TierUse::Credit,
+            (false, false) => TierUse::Prices,
+        }
     }
 
     pub(super) fn rules_at(&self, date: TermsDate) -> &PricingRules {
@@ -94,7 +96,7 @@ impl Agreement {
         basket.shipping_method.filter(|chosen| *chosen == method)
     }
 
-    fn rules_for(&self, present: &RuleSet, basket: &Basket) -> RuleSet {
+    pub(super) fn rules_for(&self, present: &RuleSet, basket: &Basket) -> RuleSet {
         let mut set = present.clone();
         let Some(bill) = self.order.bill() else { return set };
         set.rounding = bill.settings.rounding;
@@ -137,28 +139,10 @@ impl EditPricing<'_> {
 
     /// The offers in `closed` cover only the units that have them already.
     fn price(&self, closed: &[Uid], availability: &dyn Availability) -> Result<(Priced, TermsDates), Rejection> {
-        let Agreement { order, dates, today, .. } = self.agreement;
+        let Agreement { dates, today, .. } = self.agreement;
         let offers = self.offers(closed);
         let lines = self.lines(&offers)?;
-        let promotions = order.bill().into_iter().flat_map(|bill| &bill.promotions);
-        let billed = order.bill().into_iter().flat_map(|bill| &bill.lines);
-        let gifts = billed.enumerate().filter(|(_, line)| line.gift);
-        let agreed = AgreedBasket {
-            lines: lines.clone(),
-            admitted: offers.iter().filter(|one| !one.is_new_coupon()).map(|one| one.offer.id).collect(),
-            coupons: promotions.filter_map(|applied| Some((applied.coupon_code.clone()?, applied.id))).collect(),
-            gifts: gifts.map(|(at, line)| undiscounted(line, order.tax_deduction(at))).collect(),
-            has_tax_basis: order.tax().is_some(),
-            shipping: self.shipping().unwrap_or_default(),
-        };
-        let basket = Basket {
-            lines: lines.iter().map(|line| (line.article.clone(), line.billed.quantity)).collect(),
-            agreed: Some(Arc::new(agreed)),
-            ..self.basket.clone()
-        };
-
-        let active: Vec<_> = offers.iter().map(|one| one.offer.clone()).collect();
-        let priced = price_with(self.rules, &active, &basket, availability)?;
+        let priced = self.price_lines(&offers, &lines, availability)?;
 
         let date_of = |id: Uid| offers.iter().find(|one| one.offer.id == id).map_or(*today, |one| one.date);
         let dates = TermsDates {
@@ -171,7 +155,7 @@ impl EditPricing<'_> {
     }
 
     /// Returns the places of the order before and after the edit.
-    fn places(&self) -> [PricedPlace<'_>; 2] {
+    pub fn places(&self) -> [PricedPlace<'_>; 2] {
         let order = &self.agreement.order;
         let home = self.rules.set().trade.country.as_str();
         let basket = self.basket;
@@ -202,7 +186,7 @@ impl EditPricing<'_> {
     }
 
     /// The fee changes only in the direction of the edit, even if products have other weights by now.
-    fn shipping(&self) -> Option<AgreedShipping> {
+    pub fn shipping(&self) -> Option<AgreedShipping> {
         let template = self.rules.set().template_of(self.agreement.kept_method(self.basket)?)?;
         let order = &self.agreement.order;
         let shipping = order.bill()?.shipping.as_ref()?;
@@ -226,15 +210,4 @@ impl EditPricing<'_> {
             tax: Some(self.kept_tax(&template.tax_class, rate_ppm, order.fee_tax(rate_ppm), deduction)),
         })
     }
-}
-
-/// Returns a line without its discounts, and with the prices that it had before a deduction of the home tax.
-fn undiscounted(line: &BillLine, deduction: Option<TaxDeduction>) -> BillLine {
-    let mut line = BillLine { discounts: Vec::new(), tax_minor: 0, payable_minor: 0, ..line.clone() };
-    if let Some(stated) = deduction {
-        line.list_price_minor = stated.list_price_minor;
-        line.unit_price_minor = stated.price_minor;
-        line.total_minor = stated.price_minor.saturating_mul(line.quantity.into());
-    }
-    line
 }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use agora_actors::{
-    ReadView,
+    ReadView, ShopRules,
     read::{AuditEvent, AuditRecord, EarlierState},
 };
 use agora_api_base::response::money::MoneyView;
@@ -16,7 +16,7 @@ use agora_domain::{
     document::{DocumentBody, state::parse_body},
     payments::{Difference, Reconciliation, Refund, RefundStatus, Reversal, WalletCredit},
     people::Actor,
-    pricing::{Coupon, FlashSale, Promotion, RuleSet},
+    pricing::{Coupon, FlashSale, Promotion},
     sku::{MoveKind, StockHolder, StockMovement},
     stock::{SkuPolicy, Transfer},
 };
@@ -87,7 +87,7 @@ type KindsAndAmounts = Vec<(AmountKind, Money)>;
 /// Storage errors.
 pub fn amounts_of(
     rows: &ReadView,
-    rules: &RuleSet,
+    rules: &ShopRules,
     record: &AuditRecord,
     AuditEvent { event, before }: &AuditEvent,
 ) -> Result<Vec<AuditAmountView>> {
@@ -99,7 +99,7 @@ pub fn amounts_of(
                 let may_waive =
                     is_of_staff && (sets_lines(step) || step.sets_address() || has_just_left(&order, event.version));
                 let waived = if may_waive {
-                    waived_shipping(rows, &order, rules)?
+                    waived_shipping(rows, &order, rules.pricing.set())?
                 } else if is_of_case(record) {
                     // A case has the flag `THRESHOLD_LOST`, and its replacement may keep the threshold.
                     None

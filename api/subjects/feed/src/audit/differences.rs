@@ -105,7 +105,7 @@ pub fn changes_of(call: &Call, rows: &ReadView, record: &AuditRecord) -> ApiResu
                 (values.before["listed"], values.after["listed"]) = (json!(!is_listed), json!(is_listed));
             }
             keep_differences(&mut values.before, &mut values.after);
-            values.amounts = amounts_of(rows, rules.pricing.set(), record, one)?;
+            values.amounts = amounts_of(rows, &rules, record, one)?;
             values.unpriced_units = Some(unpriced_units_of(rows, record, one)?).filter(|units| *units > 0);
             values.offers = offers_of(call, rows, record.index, one)?;
         }

@@ -3,8 +3,12 @@
 
 use std::sync::Arc;
 
-use agora_actors::ReadView;
-use agora_domain::{Money, Order, address::Address, aftersales::has_lost_free_shipping, pricing::RuleSet};
+use agora_actors::{ReadView, ShopRules};
+use agora_domain::{
+    Money, Order,
+    address::Address,
+    pricing::{KeptLine, RuleSet},
+};
 use agora_storage::Result;
 
 /// Returns the fee for an order's destination and contents, less the fee for those that were
@@ -46,24 +50,17 @@ pub fn waived_shipping(rows: &ReadView, order: &Order, rules: &RuleSet) -> Resul
 
 /// Returns the fee that the rest of an order would have cost at the sale, if the refund or removal
 /// that has led to `version` has taken it below the threshold of its free shipping.
-pub fn lost_free_shipping(rows: &ReadView, order: &Order, version: u64, present: &RuleSet) -> Result<Option<Money>> {
-    let Some((bill, shipping)) = order.bill().and_then(|bill| Some((bill, bill.shipping.as_ref()?))) else {
+pub fn lost_free_shipping(rows: &ReadView, order: &Order, version: u64, rules: &ShopRules) -> Result<Option<Money>> {
+    let kept = order.kept_lines();
+    let earlier = order.clone().at_version(version - 1).kept_lines();
+    let has_lost_units = kept != earlier && kept != order.sold_lines() && !kept.is_empty();
+    if !has_lost_units || order.bill().is_none_or(|bill| bill.shipping.is_none()) {
         return Ok(None);
+    }
+
+    let lost = |kept: &[KeptLine]| -> Result<i64> {
+        Ok(rows.price_gap(rules, order, kept)?.map_or(0, |gap| gap.stated_shipping_minor))
     };
-    let has_unsold = (1..).zip(order.lines.iter()).any(|(line_id, _)| order.unsold_quantity(line_id) > 0);
-    if !has_unsold || order.status().is_cancelled() {
-        return Ok(None);
-    }
-    let rules = rows.rules_at_sale(order, present)?;
-    let is_lost = |version| has_lost_free_shipping(&Arc::new(order.clone().at_version(version)), &rules);
-    if !is_lost(version) || is_lost(version - 1) {
-        return Ok(None);
-    }
-    let billed_place = (bill.country.as_str(), bill.region.as_deref(), "");
-    let place = order.address().map_or(billed_place, Address::place);
-    let kept = rows.purchased_articles(order, false, |line_id| order.unsold_quantity(line_id))?;
-    let currency = order.total.currency;
-    let fee = rules.delivery_fee_minor(Some(shipping.method), &kept, Money::new(0, currency), place);
-    let lost = fee.map(|minor| minor.saturating_sub(shipping.fee_minor - shipping.discount_minor));
-    Ok(lost.filter(|minor| *minor > 0).map(|minor| Money::new(minor, currency)))
+    let minor = lost(&kept)?;
+    Ok((minor > 0 && lost(&earlier)? <= 0).then(|| Money::new(minor, order.total.currency)))
 }

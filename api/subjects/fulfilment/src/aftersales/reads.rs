@@ -106,7 +106,7 @@ fn bring_up_to_date(call: &Call, view: &ReadView, case: &mut Aftersale, document
     }
     if call.caller.account.is_none() {
         let rules = call.api.shop.rules()?;
-        view.add_present_flags(document.id, case, rules.pricing.set())?;
+        view.add_present_flags(document.id, case, &rules)?;
     }
     Ok(())
 }

@@ -133,7 +133,7 @@ async fn preview_step(call: &Call, id: DocumentId<Aftersale>, step: &CaseStep) -
         check_agent_stock(&view, &orders[0], &case)?;
     }
     let rules = call.api.shop.rules()?;
-    view.add_present_flags(id.uid(), &mut case, rules.pricing.set())?;
+    view.add_present_flags(id.uid(), &mut case, &rules)?;
     let shown = CaseView::new(call, &view, &approval_rules(call, &view)?, case, &document, document.index)?;
     Ok(Json::new(&shown).read(&view))
 }

@@ -1,0 +1,202 @@
+//! Judges the goods that a buyer keeps of an order by the terms of its sale: their price, and the conditions
+//! that the whole order has met.
+
+use agora_domain::{
+    Order, SkuId, Uid,
+    document::ListKey,
+    id::PrefixedId,
+    pricing::{
+        Agreement, Article, Availability, Basket, Bill, BillLine, CheckoutRule, Coupon, EnteredCoupon, KeptLine,
+        PriceGap, RuleAudience, RuleStatus,
+    },
+    quota::QuotaKey,
+};
+use agora_storage::Result;
+
+use super::{
+    judge::{Judge, JudgedCart},
+    own_fields::missing_fees,
+    supply::Supply,
+};
+use crate::{
+    conditions::ConditionPlace,
+    read::ReadView,
+    rules::ShopRules,
+};
+
+/// Stock is unlimited, and so are the offers that the order has.
+struct AgreedAvailability<'a> {
+    judge: &'a Judge<'a>,
+    order: &'a Order,
+}
+
+impl Availability for AgreedAvailability<'_> {
+    fn used(&self, quota: QuotaKey) -> u64 {
+        self.judge.read(self.judge.supply.used_with_shared(quota)).unwrap_or(0)
+    }
+
+    fn held(&self, quota: QuotaKey) -> u64 {
+        let (QuotaKey::Uses(id) | QuotaKey::CustomerUses(id, _) | QuotaKey::Budget(id)) = quota else { return 0 };
+        let is_own = self.order.bill().is_some_and(|bill| bill.promotions.iter().any(|applied| applied.id == id));
+        if is_own { u64::MAX } else { 0 }
+    }
+
+    fn selects(&self, condition: &str, basket: &Basket, bill: &Bill) -> Vec<bool> {
+        let cart = JudgedCart::of_bill(bill, &|at| basket.lines[at].0.entries.as_slice(), self.order.address());
+        self.judge.selects(&self.judge.supply.rules.conditions.get(condition), &cart)
+    }
+
+    fn gift(&self, sku: SkuId, _: &[(SkuId, u32)]) -> Option<(Article, u64)> {
+        let supply = self.judge.supply;
+        let sku = self.judge.read(supply.sku(sku))??;
+        Some((self.judge.read(supply.article(&sku))?, u64::MAX))
+    }
+}
+
+/// Whether fewer goods could cost more than their share.
+fn has_benefits(order: &Order) -> bool {
+    order.bill().is_some_and(|bill| {
+        !bill.promotions.is_empty()
+            || bill.lines.iter().any(|line| line.price_list.is_some())
+            || bill.shipping.as_ref().is_some_and(|shipping| shipping.fee_minor == 0)
+            || order.has_credit()
+    })
+}
+
+/// Returns the price of the fees that the values of some lines need, and that are not among these lines.
+fn unpaid_fees_minor(rules: &ShopRules, order: &Order, lines: &[KeptLine]) -> i64 {
+    let with_values = |line: &KeptLine| (order.lines[line.at()].sku, line.quantity, order.line_fields(line.at()));
+    let missing = missing_fees(rules, &Vec::from_iter(lines.iter().map(with_values)));
+
+    let billed = order.bill().into_iter().flat_map(|bill| &bill.lines);
+    let of_line = |line: &BillLine| {
+        let units = missing.get(&line.sku).map_or(0, |units| line.quantity.min(*units));
+        line.payable_minor / i64::from(line.quantity.max(1)) * i64::from(units)
+    };
+    billed.map(of_line).sum()
+}
+
+impl ReadView {
+    /// Returns the price of the `kept` goods alone less what the buyer pays for them, which includes the money that
+    /// refunds withhold. Differences of rounding count as 0. Returns `None` if the goods cannot be priced.
+    pub(crate) fn shortfall_minor(
+        &self,
+        rules: &ShopRules,
+        order: &Order,
+        kept: &[KeptLine],
+        withheld_minor: i64,
+    ) -> Result<Option<i64>> {
+        self.shortfall_without(rules, order, kept, withheld_minor, &[])
+    }
+
+    fn shortfall_without(
+        &self,
+        rules: &ShopRules,
+        order: &Order,
+        kept: &[KeptLine],
+        withheld_minor: i64,
+        without: &[Uid],
+    ) -> Result<Option<i64>> {
+        let sold = order.sold_lines();
+        if kept.is_empty() || (kept == sold && without.is_empty()) {
+            return Ok(Some(0));
+        }
+        let fees_minor = unpaid_fees_minor(rules, order, kept) - unpaid_fees_minor(rules, order, &sold);
+        if !has_benefits(order) {
+            return Ok(Some(fees_minor.max(0)));
+        }
+
+        let agreement = self.agreement(order.clone(), rules, self.state().log_time_ms)?;
+        let Some(gap) = self.gap_in(rules, &agreement, kept, without)? else { return Ok(None) };
+        let rounding_minor = order.bill().map_or(0, |bill| bill.lines.len() * bill.promotions.len().max(1)) as i64;
+        let mut minor = gap.total_minor() + fees_minor.max(0) - withheld_minor;
+        if minor > rounding_minor {
+            // The whole order can have a gap too, if staff have moved it to a dearer place at the same price.
+            minor -= self.gap_in(rules, &agreement, &sold, &[])?.map_or(0, |gap| gap.total_minor().max(0));
+        }
+        Ok(Some(if minor > rounding_minor { minor } else { 0 }))
+    }
+
+    /// Returns `None` if the `kept` goods cannot be priced.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn price_gap(&self, rules: &ShopRules, order: &Order, kept: &[KeptLine]) -> Result<Option<PriceGap>> {
+        if !has_benefits(order) {
+            return Ok(Some(PriceGap::default()));
+        }
+        self.gap_in(rules, &self.agreement(order.clone(), rules, self.state().log_time_ms)?, kept, &[])
+    }
+
+    fn gap_in(
+        &self,
+        rules: &ShopRules,
+        agreement: &Agreement,
+        kept: &[KeptLine],
+        without: &[Uid],
+    ) -> Result<Option<PriceGap>> {
+        let order = &agreement.order;
+        let mut coupons = Vec::new();
+        for id in order.holdings().coupons {
+            let entered = |coupon: Coupon| EnteredCoupon { code: coupon.code.clone(), found: vec![(id, coupon)] };
+            coupons.extend(self.content(id)?.map(entered));
+        }
+
+        Supply::of_view(self, rules, |supply| {
+            let judge = Judge::as_agreed(supply, order);
+            let gap = agreement.price_gap(
+                &rules.pricing,
+                kept,
+                without,
+                coupons,
+                &AgreedAvailability { judge: &judge, order },
+            );
+            judge.finish().map(|()| gap)
+        })
+    }
+
+    /// Returns the message of a checkout rule of the sale, or the name of its shipping method, that allows the
+    /// `earlier` goods and not the `kept` ones.
+    pub(crate) fn broken_rule(
+        &self,
+        rules: &ShopRules,
+        order: &Order,
+        earlier: &[KeptLine],
+        kept: &[KeptLine],
+    ) -> Result<Option<String>> {
+        // The sums of an addition say nothing.
+        if order.adds_to().is_some() {
+            return Ok(None);
+        }
+
+        let mut conditions = Vec::new();
+        for id in self.document_ids::<CheckoutRule>(ListKey::ALL, None, false) {
+            let rule = self.known_as_of::<CheckoutRule>(id?.uid(), order.terms_dates().order.index)?;
+            let binding = rule.filter(|rule| binds(rule, order));
+            conditions.extend(binding.map(|rule| (rule.reject_if, ConditionPlace::CheckoutRule, rule.message)));
+        }
+        for method in self.rules_at_sale(order, rules.pricing.set())?.shipping_methods.values() {
+            let of_method = |source: String| (source, ConditionPlace::ShippingMethod, method.name.clone());
+            conditions.extend(method.condition.clone().map(of_method));
+        }
+
+        Supply::of_view(self, rules, |supply| {
+            let judge = Judge::as_agreed(supply, order);
+            let broken = conditions.into_iter().find(|(source, place, _)| {
+                let condition = rules.conditions.get(source);
+                let rejects = |lines| judge.find(&condition, &JudgedCart::of_kept(order, lines), *place, &|_| true);
+                rejects(kept).is_some() && rejects(earlier).is_none()
+            });
+            judge.finish().map(|()| broken.map(|(.., text)| text))
+        })
+    }
+}
+
+/// A rule about payment methods has done its work once the order is paid.
+fn binds(rule: &CheckoutRule, order: &Order) -> bool {
+    let is_of_staff = order.manual_terms().is_some() || order.restock_of().is_some();
+    let unpaid_by = order.payment_method().filter(|_| !order.is_paid());
+    rule.status == RuleStatus::Active
+        && (rule.applies_to == RuleAudience::All || !is_of_staff)
+        && (rule.payment_methods.is_empty() || unpaid_by.is_some_and(|method| rule.payment_methods.contains(&method)))
+}
