@@ -91,6 +91,9 @@ impl Inspected for Order {
             OrderCommand::CorrectTax(_) => "CORRECT_TAX",
             OrderCommand::Postpone { .. } => "POSTPONE",
             OrderCommand::PayByCard { .. } => "PAY",
+            OrderCommand::Hold { .. } => "HOLD",
+            OrderCommand::EndHold(_) => "END_HOLD",
+            OrderCommand::MarkShortfall(_) => "MARK_SHORTFALL",
             OrderCommand::Staff(_) => "STAFF_ACTION",
             OrderCommand::WithRefundId(_, command) => return Self::command_name(command),
         })

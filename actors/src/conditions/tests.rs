@@ -151,7 +151,7 @@ fn every_part_of_an_order_has_a_variable_or_is_bookkeeping() {
     const BOOKKEEPING: &str = "Fields ShippingDetails Pictures Growth Overtimes DepositForfeited Replaced StaffNote \
         AttemptOpened AttemptEnded ReceiptSource RefundRequested RefundRejected PaidOut Allocation Withdrawn Reduction \
         PartialReceipt Postponed KeptDeposit InTransit RevivalEnded PromotionTerms TransferGrace RefundUndone FeeParts \
-        KeptTerms Reconfirmed Addition Unsold DeliveryDays TaxCorrection Rates";
+        KeptTerms Reconfirmed Addition Unsold DeliveryDays TaxCorrection Rates Hold Shortfall Accepted";
 
     let variables = condition_variables(&OwnFields::default());
     let mut known = Vec::from_iter(BOOKKEEPING.split(' '));

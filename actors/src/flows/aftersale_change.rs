@@ -57,7 +57,7 @@ impl<'a> CaseChange<'a> {
         let orders = hold_orders(checkout, order, decided).await?;
         // The case may have changed while the request waited for the order.
         let (mut case, version) = documents::read::<Aftersale>(checkout, id).await?;
-        if orders.iter().any(|order| !order.reversals().is_empty()) {
+        if orders.iter().any(|order| order.has_reversed_money()) {
             case.flag(CaseFlag::PaymentReversed);
         }
         let context = checkout.view()?.case_context(&orders, by, checkout.now_ms)?;

@@ -6,25 +6,20 @@ use std::sync::Arc;
 
 use agora_apply::schema;
 use agora_domain::{
-    Document, Order, OrderCommand, OrderStatus, Rejection, Uid,
+    Document, Order, OrderCommand, Rejection, Uid,
     automations::{
         Automation, AutomationAction, AutomationRun, AutomationRunReason, AutomationRunStatus, AutomationStep,
         TakenStep,
     },
     document::CodedRefusal,
     id::PrefixedId,
-    order::{ORDER_TAGS_MAX, StaffNote, StaffOrderAction},
+    order::{HoldReason, ORDER_TAGS_MAX, StaffNote, StaffOrderAction},
     time::Timestamp,
 };
 
 use crate::{
     checkout::{Checkout, Decided, FlowResult},
-    flows::{
-        automation_holds::{HoldClaim, claim_of},
-        coupons::add_reward,
-        order_steps::add_step,
-        rule_checks::refuse,
-    },
+    flows::{coupons::add_reward, holds, order_steps::add_step, rule_checks::refuse},
     quote::{ConditionVerdict, Supply},
     read::ReadView,
 };
@@ -132,19 +127,19 @@ impl AutomationRunner<'_> {
                 ConditionVerdict::Failed => return Ok(StepProgress::Ends(AutomationRunReason::ConditionFailed)),
             },
             Action::Hold => {
-                let reason = StaffNote { text: self.automation.name.clone(), author: String::new() };
-                let is_held = self.order.status() == OrderStatus::OnHold;
-                let action =
-                    if is_held { StaffOrderAction::Note(reason) } else { StaffOrderAction::Hold(Some(reason)) };
-                self.act(action, decided).await?;
+                let reason = HoldReason::Automation(self.run.automation_id.uid());
+                let note = StaffNote { text: self.automation.name.clone(), author: String::new() };
+                self.order = holds::open(checkout, self.order.id, reason, Some(note), decided).await?.after;
                 self.run.held_version = Some(self.order.version());
             }
-            Action::Release if self.order.status() != OrderStatus::OnHold => {}
-            Action::Release => match Box::pin(claim_of(checkout, &self.run, &self.order, decided)).await? {
-                HoldClaim::Sole => self.act(StaffOrderAction::Release, decided).await?,
-                HoldClaim::Shared => {}
-                HoldClaim::Foreign => return Ok(StepProgress::Ends(AutomationRunReason::OtherHold)),
-            },
+            Action::Release => {
+                let (order, has_other_hold) =
+                    Box::pin(holds::end_for_run(checkout, &self.run, &self.order, decided)).await?;
+                self.order = order;
+                if has_other_hold {
+                    return Ok(StepProgress::Ends(AutomationRunReason::OtherHold));
+                }
+            }
             Action::Tag | Action::Untag => {
                 let tags = self.tags_after(step)?;
                 self.act(StaffOrderAction::Tag(tags), decided).await?;
@@ -193,6 +188,12 @@ impl AutomationRunner<'_> {
         let is_compensation = cancels_next || self.run.expects_cancellation();
         if !is_compensation && self.order.is_sale_undone() {
             return Ok(StepProgress::Ends(AutomationRunReason::OrderCancelled));
+        }
+
+        let rules = self.checkout.applied_rules()?;
+        let is_judged = !is_compensation && self.view()?.holds_shortfalls()?;
+        if is_judged && self.view()?.misses_reward(&rules, &self.automation, &self.order)? {
+            return Ok(StepProgress::Ends(AutomationRunReason::ConditionFalse));
         }
 
         let batch = step.batch_id.map_or(Uid(0), PrefixedId::uid);

@@ -21,7 +21,7 @@ use crate::{
     flows::{
         automation_steps::{AutomationRunner, RunFailure, verdict},
         documents, gift_card_sales,
-        order_steps::{add_step, changed_order, placed_order},
+        order_steps::{add_step, changed_order, orders_changed_in, placed_order},
     },
     quote::ConditionVerdict,
     rulebook::RulesGrant,
@@ -43,8 +43,7 @@ pub(super) async fn start(
     decided: &mut Decided,
 ) -> FlowResult<()> {
     let mut orders = Vec::new();
-    for grant in decided.grants.orders.iter().filter(|grant| !grant.events.is_empty()) {
-        let before = &grant.terms;
+    for before in orders_changed_in(decided) {
         orders.extend(changed_order(before.id, decided)?.map(|(after, _)| (Some(Arc::clone(before)), after)));
     }
     for change in &decided.changes {
@@ -137,7 +136,7 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &DocumentRequest) 
 
     let action = AutomationRunAction::Advance(Box::new(run));
     documents::perform_on::<AutomationRun>(checkout, id, stored.version, &action, &mut decided).await?;
-    // `gift_card_sales::follow` sees only an order that the run has changed.
+    // `follow` sees only an order that the run has changed.
     if let Some(grant) = decided.grants.orders.first()
         && changed_order(waiting.order_id, &decided)?.is_none()
     {

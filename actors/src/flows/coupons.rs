@@ -24,6 +24,7 @@ use crate::{
         documents::{create, perform, perform_on},
         quotas::change_quota,
         rule_checks::{check_customer, check_room, find_rule, refuse},
+        take_back,
     },
     quote::coupons_in_batch,
     rules::ShopRules,
@@ -131,6 +132,7 @@ pub(super) async fn add_reward(
     {
         let action = CouponAction::Reassign { order, ends_at: Coupon::end_of_new(batch, checkout.now_ms) };
         perform_on::<Coupon>(checkout, stored.id, stored.version, &action, decided).await?;
+        Box::pin(take_back::follow_reward(checkout, stored.id, decided)).await?;
         return Ok(if status == CouponStatus::Available {
             Ok(stored.id)
         } else {

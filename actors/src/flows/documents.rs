@@ -150,6 +150,19 @@ pub(super) fn written<T: DocumentBody>(decided: &Decided) -> FlowResult<Option<(
     }
 }
 
+/// Whether the transaction changes a document, and so cannot change it again.
+pub(super) fn is_changed_in(decided: &Decided, id: Uid) -> bool {
+    decided.changes.iter().any(|change| matches!(change, Change::Document(changed, _) if *changed == id))
+}
+
+/// Returns a document as the transaction has left it so far.
+pub(super) fn present<T: DocumentBody>(checkout: &Checkout<'_>, id: Uid, decided: &Decided) -> FlowResult<Option<T>> {
+    match all_written::<T>(decided)?.into_iter().find(|(written, _)| *written == id) {
+        Some((_, content)) => Ok(Some(content)),
+        None => Ok(checkout.view()?.content(id)?),
+    }
+}
+
 /// Returns id and new content of all documents of kind `T` that the transaction writes.
 pub(super) fn all_written<T: DocumentBody>(decided: &Decided) -> FlowResult<Vec<(Uid, T)>> {
     let mut found = Vec::new();

@@ -76,6 +76,11 @@ pub(super) async fn settle(
             continue;
         };
 
+        let amount = recover_loss(checkout, id, amount, decided).await?;
+        if amount.minor == 0 {
+            continue;
+        }
+
         credit(id, amount, decided);
         let command = if amount.minor < 0 {
             AccountCommand::Pay { order, amount: Money::new(-amount.minor, amount.currency) }
@@ -106,6 +111,20 @@ async fn extend_validity(checkout: &Checkout<'_>, id: Uid, order: &Order, decide
 
     let action = GiftCardAction::Extend(Timestamp::clamped(checkout.now_ms + valid_ms));
     documents::perform::<GiftCard>(checkout, id, &action, decided).await
+}
+
+/// Money that returns to a card covers the loss of its chargeback first. Returns the rest.
+async fn recover_loss(checkout: &Checkout<'_>, id: Uid, amount: Money, decided: &mut Decided) -> FlowResult<Money> {
+    let stored = checkout.view()?.stored::<GiftCard>(id)?.filter(|_| !documents::is_changed_in(decided, id));
+    let Some(stored) = stored.filter(|stored| amount.minor > 0 && stored.content.lost_minor > 0) else {
+        return Ok(amount);
+    };
+
+    let recovered = Money::new(amount.minor.min(stored.content.lost_minor), amount.currency);
+    let action = GiftCardAction::Revoke { revoked_minor: 0, lost_minor: -recovered.minor };
+    documents::perform_on::<GiftCard>(checkout, id, stored.version, &action, decided).await?;
+    decided.legs.push(Leg { account: LedgerAccount::Chargebacks, amount: recovered }.reversed());
+    Ok(Money::new(amount.minor - recovered.minor, amount.currency))
 }
 
 /// The change of a sold card that follows from a refund of its order, or from a won dispute.

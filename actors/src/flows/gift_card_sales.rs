@@ -19,29 +19,36 @@ use crate::{
     flows::{
         documents::{all_written, perform},
         gift_card_money::{CardRevocation, adjust, again_if_spent, check_unspent, create, plan_revocations},
-        order_steps::{add_step, agreed_settings, changed_order},
+        order_steps::{add_step, agreed_settings, changed_order, orders_changed_in},
     },
 };
 
-/// Returns the earlier state of the changed orders that sell cards. Reads no rows.
-pub(super) fn changed_in(decided: &Decided) -> impl Iterator<Item = &Arc<Order>> {
-    let changed = decided.grants.orders.iter().filter(|grant| !grant.events.is_empty());
-    changed.map(|grant| &grant.terms).filter(|order| !order.gift_card_lines().is_empty())
+/// Returns the earlier state of the changed orders that sell cards.
+pub(super) fn changed_in(decided: &Decided) -> Vec<Arc<Order>> {
+    orders_changed_in(decided).filter(|order| !order.gift_card_lines().is_empty()).cloned().collect()
+}
+
+/// Ships the orders of cards that have become ready. Returns whether the transaction changes any that sells cards.
+pub(super) async fn ship(checkout: &Checkout<'_>, decided: &mut Decided) -> FlowResult<bool> {
+    let orders = changed_in(decided);
+    for before in &orders {
+        let Some((after, _)) = changed_order(before.id, decided)? else { continue };
+        Box::pin(ship_if_ready(checkout, &after, decided)).await?;
+    }
+    Ok(!orders.is_empty())
 }
 
 pub(super) async fn follow(checkout: &Checkout<'_>, decided: &mut Decided) -> FlowResult<()> {
-    let orders: Vec<Arc<Order>> = changed_in(decided).cloned().collect();
-    for before in orders {
+    for before in changed_in(decided) {
         let Some((after, _)) = changed_order(before.id, decided)? else { continue };
         let mut added_minor = 0;
         for &line_id in after.gift_card_lines() {
             if before.gift_card_value_minor(line_id) != after.gift_card_value_minor(line_id) {
-                added_minor += follow_line(checkout, &after, line_id, decided).await?;
+                added_minor += Box::pin(follow_line(checkout, &after, line_id, decided)).await?;
             }
         }
 
         post(checkout, &before, &after, added_minor, decided)?;
-        ship_if_ready(checkout, &after, decided).await?;
     }
     Ok(())
 }

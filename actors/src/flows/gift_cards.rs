@@ -19,7 +19,7 @@ use crate::{
         document_grants::{failed, journal_applied, use_document},
         documents,
         gift_card_money::{adjust, create},
-        order_steps::{levels_for, move_order},
+        order_steps::{add_step, levels_for, move_order},
         rule_checks::refuse,
         unpaid::payment_case,
     },
@@ -129,7 +129,12 @@ pub(super) async fn pay(checkout: &Checkout<'_>, order: OrderId, id: Uid) -> Flo
 
     // The card may have been disabled while the request waited for the order.
     decided.grants.documents.push(use_document(checkout, GiftCard::KIND.number, id).await?);
-    if stored(checkout, id)?.card != seen.card {
+    // A dispute of its purchase either sees this payment, or is seen here.
+    if let Some(origin) = seen.card.order_id {
+        Box::pin(add_step(checkout, origin, OrderCommand::Use, &mut decided)).await?;
+    }
+    let is_blocked = checkout.view()?.gift_card_obstacle(&seen, &rules.checkout, now_ms)?.is_some();
+    if is_blocked || stored(checkout, id)?.card != seen.card {
         return Err(Halt::NotNow(Kind::Document, id.0));
     }
     Ok(decided)

@@ -11,7 +11,6 @@ mod agents;
 mod annotations;
 mod app_rates;
 mod approvals;
-mod automation_holds;
 mod automation_steps;
 mod automations;
 mod basket;
@@ -26,11 +25,13 @@ mod document_grants;
 mod documents;
 mod field_corrections;
 mod flat_fees;
+mod follow;
 mod gift_card_money;
 mod gift_card_sales;
 mod gift_cards;
 mod handling;
 mod holdings;
+mod holds;
 mod languages;
 mod listing;
 mod old_slugs;
@@ -71,9 +72,11 @@ mod sales;
 mod setup;
 mod shipments;
 mod shipping_reports;
+mod shortfalls;
 mod sku_codes;
 mod stock;
 mod stock_control;
+mod take_back;
 mod tax_corrections;
 mod transfers;
 mod tree;
@@ -82,8 +85,8 @@ mod unpaid;
 mod wallets;
 
 use agora_domain::{
-    Command, Order, OrderCommand, ShippingDetails, SkuCommand, SkuEvent,
-    aftersales::{Aftersale, OrderRevocation},
+    Command, OrderCommand, ShippingDetails, SkuCommand, SkuEvent,
+    aftersales::{Aftersale, OrderRevocation, Shortfall},
     agents::Commission,
     agents::{BalanceAdjustment, Withdrawal},
     automations::{Automation, AutomationRun},
@@ -126,31 +129,8 @@ impl Checkout<'_> {
             if let (Some(details), &Outcome::Order(order)) = (billing, &decided.outcome) {
                 Box::pin(billing::store(self, order, None, details, &mut decided)).await?;
             }
-            if let Some(order) = revocations::readied_in(&decided)
-                && self.applied_rules()?.consumer.withdrawal.is_some()
-            {
-                Box::pin(revocations::hold_readied(self, order, &mut decided)).await?;
-            }
-            // Additions follow the hold of their first order before their own automations start.
-            let is_automated = automations::may_start(self, &decided)?;
-            if is_automated {
-                Box::pin(automations::start(self, |order| order.adds_to().is_none(), &mut decided)).await?;
-            }
-            if order_links::changed_in(&decided).next().is_some() {
-                Box::pin(order_links::follow(self, &mut decided)).await?;
-            }
-            if is_automated {
-                Box::pin(automations::start(self, |order| order.adds_to().is_some(), &mut decided)).await?;
-            }
-            if gift_card_sales::changed_in(&decided).next().is_some() {
-                Box::pin(gift_card_sales::follow(self, &mut decided)).await?;
-                if is_automated {
-                    let is_sent: fn(&Order) -> bool = |order| order.sells_only_gift_cards() && order.was_shipped();
-                    Box::pin(automations::start(self, is_sent, &mut decided)).await?;
-                }
-            }
-            if agents::order_changes::concern_agents(&decided) {
-                Box::pin(agents::order_changes::book(self, &mut decided)).await?;
+            if follow::is_needed(self, &decided)? {
+                Box::pin(follow::orders(self, &mut decided)).await?;
             }
             if let Some(RulesGrant::Change { .. }) = decided.grants.rules {
                 Box::pin(agents::withdrawals::guard_payouts(self, &mut decided)).await?;
@@ -239,6 +219,9 @@ async fn flow(checkout: &Checkout<'_>, command: &Command, round: Round) -> FlowR
         }
         Command::Document(request) if request.kind == OrderRevocation::KIND.number => {
             Box::pin(revocations::request(checkout, request)).await
+        }
+        Command::Document(request) if request.kind == Shortfall::KIND.number => {
+            Box::pin(take_back::request(checkout, request)).await
         }
         Command::Document(request) if request.kind == Commission::KIND.number => {
             Box::pin(agents::commissions::request(checkout, request)).await

@@ -19,9 +19,9 @@ use crate::{
     flows::{
         app_rates::with_answers,
         approvals,
-        automation_holds::{check_not_reviewed, hold_for_staff},
         field_corrections::correct_values,
         gift_cards,
+        holds::{check_not_reviewed, hold_for_staff},
         order_steps::{OrderStep, add_step, levels_for, move_order, use_additions},
         receipts::record,
         tax_corrections::correct_tax,

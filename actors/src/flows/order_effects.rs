@@ -4,7 +4,7 @@
 use std::{cmp::Ordering, collections::BTreeMap};
 
 use agora_domain::{
-    Change, Kind, Money, Order, OrderEvent, OrderStatus, QuotaCommand, Rejection, Uid,
+    Kind, Money, Order, OrderEvent, OrderStatus, QuotaCommand, Rejection, Uid,
     document::TERMS_LEVEL,
     order::{OrderRefund, Part, Settlement},
     payments::{Payment, PaymentAction},
@@ -16,7 +16,7 @@ use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt},
     flows::{
         coupon_claims::{claim_again, deferred_uses, take_back_coupon},
-        documents::perform,
+        documents::{is_changed_in, perform},
         gift_card_money,
         holdings::{present_limits, quota_amounts, take_turn},
         order_revival::{check_revivable, check_shared_limits},
@@ -58,7 +58,7 @@ pub(super) async fn count_refund(
     amount: Money,
     decided: &mut Decided,
 ) -> FlowResult<()> {
-    if decided.changes.iter().any(|change| matches!(change, Change::Document(id, _) if *id == payment)) {
+    if is_changed_in(decided, payment) {
         return Ok(());
     }
     perform::<Payment>(checkout, payment, &PaymentAction::Refunded { amount_minor: amount.minor }, decided).await

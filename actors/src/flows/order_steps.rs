@@ -151,6 +151,9 @@ pub(super) async fn add_step(
         | OrderCommand::CloseAndReduce { .. }
         | OrderCommand::Postpone { .. }
         | OrderCommand::PayByCard { .. }
+        | OrderCommand::Hold { .. }
+        | OrderCommand::EndHold(_)
+        | OrderCommand::MarkShortfall(_)
         | OrderCommand::WithRefundId(..) => (None, None),
     };
     // A lost dispute books the postings of these commands as its own expense.
@@ -281,6 +284,13 @@ pub(super) fn changed_order(id: OrderId, decided: &Decided) -> FlowResult<Option
         }
     }
     Ok(Some((order, grant.terms.index())))
+}
+
+/// Returns the earlier state of the orders that a transaction changes. Reads no rows.
+///
+/// Each changed order has exactly one grant with events, that of its first step.
+pub(super) fn orders_changed_in(decided: &Decided) -> impl Iterator<Item = &Arc<Order>> {
+    decided.grants.orders.iter().filter(|grant| !grant.events.is_empty()).map(|grant| &grant.terms)
 }
 
 /// Returns an order that the transaction places, with all its steps. No other request knows it yet.

@@ -65,7 +65,7 @@ pub(super) async fn record(
 
 /// Staff and programs can record a payment that never came, so the cards that it buys count as given away.
 async fn take_sold_cards(checkout: &Checkout<'_>, amount: Option<Money>, decided: &mut Decided) -> FlowResult<()> {
-    let Some(order) = gift_card_sales::changed_in(decided).next().cloned() else { return Ok(()) };
+    let Some(order) = gift_card_sales::changed_in(decided).into_iter().next() else { return Ok(()) };
 
     let cards_minor = order.payable().minor - order.payable_for_goods().minor;
     let given = Money::new(amount.map_or(cards_minor, |part| part.minor.min(cards_minor)), order.total.currency);

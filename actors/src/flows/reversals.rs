@@ -5,10 +5,10 @@
 //! earlier reversals of its payments in the rows.
 
 use agora_domain::{
-    OrderCommand, OrderId, Uid,
+    OrderCommand, OrderId, OrderStatus, Uid,
     document::{CodedRefusal, DocumentBody, RefusalCode, TERMS_LEVEL},
     id::PrefixedId,
-    order::{PaymentMethod, ReversalMark},
+    order::{HoldReason, PaymentMethod, ReversalMark},
     payments::{
         Payment, PaymentAction, PaymentBooks, Payout, PayoutCheck, Refund, RefundAction, RefundDestination, Reversal,
         ReversalBooking, ReversalReport, ReversalRequest, ReversalStatus, SignOff,
@@ -24,7 +24,7 @@ use crate::{
         approvals,
         document_grants::failed,
         documents::{create, perform, perform_on, read},
-        order_payments,
+        holds, order_payments,
         order_steps::add_step,
         refunds,
         rule_checks::refuse,
@@ -228,7 +228,12 @@ async fn mark_order(
 ) -> FlowResult<()> {
     let mark =
         ReversalMark { reversal: id, payment: reversal.payment_id.uid(), blocks_refunds: reversal.blocks_refunds() };
-    add_step(checkout, reversal.order_id, OrderCommand::MarkReversal { mark, holds }, decided).await.map(drop)
+    let step = add_step(checkout, reversal.order_id, OrderCommand::MarkReversal { mark, holds }, decided).await?;
+    let is_own_money = step.after.receipt_sources().any(|source| source.payment == mark.payment);
+    if holds && is_own_money && step.before.status() == OrderStatus::OnHold {
+        holds::open(checkout, reversal.order_id, HoldReason::Dispute, None, decided).await?;
+    }
+    Ok(())
 }
 
 fn next_query_ms(checkout: &Checkout<'_>, id: Uid, reversal: &Reversal) -> Option<i64> {

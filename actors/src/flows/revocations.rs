@@ -6,13 +6,13 @@
 use std::sync::Arc;
 
 use agora_domain::{
-    Order, OrderCommand, OrderId, OrderStatus, Uid,
+    Order, OrderCommand, OrderId, Uid,
     aftersales::{
         BUYER, CASE_LINES_MAX, CaseRevocation, CaseType, NewCase, NewCaseLine, OrderRevocation, RefundTerms,
         RevocationDoubt, RevocationStatus, SYSTEM,
     },
     document::{CodedRefusal, DocumentBody, DocumentOperation, DocumentRequest},
-    order::{LineUnits, Removal, StaffOrderAction},
+    order::{HoldReason, LineUnits, Removal, StaffOrderAction},
     time::{DAY_MS, Timestamp},
     transaction::Outcome,
 };
@@ -22,8 +22,8 @@ use crate::{
     flows::{
         aftersale_change::{CaseChange, hold_orders},
         aftersales::halt,
-        document_grants::failed,
-        documents, order_actions,
+        document_grants::{failed, journal_applied},
+        documents, holds, order_actions,
         order_steps::add_step,
         rule_checks::refuse,
     },
@@ -44,8 +44,12 @@ struct RevokedUnits {
     doubt: Option<RevocationDoubt>,
 }
 
-/// An order, and its version after a statement has put it on hold.
-type OwnHold = Option<(OrderId, u64)>;
+/// The order whose parcels a stored statement has stopped, and its `held_version`.
+type OwnHold = Option<(OrderId, Option<u64>)>;
+
+fn hold_of(stored: &OrderRevocation) -> OwnHold {
+    stored.order_id.filter(|_| stored.stops_parcels()).map(|order| (order, stored.held_version))
+}
 
 pub(super) async fn request(checkout: &Checkout<'_>, request: &DocumentRequest) -> FlowResult<Decided> {
     if let (Some(id), DocumentOperation::ProcessDue { at_ms }) = (request.id, &request.operation) {
@@ -57,21 +61,22 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &DocumentRequest) 
     let mut statement = OrderRevocation::parse(json).map_err(|error| failed(error.to_string()))?;
     let Some(id) = request.id else {
         let id = checkout.ids.next(checkout.now_ms, checkout.reign);
-        let mut decided = effects_or_hold(checkout, id, &mut statement).await?;
+        let mut decided = effects_or_hold(checkout, id, &mut statement, None).await?;
         documents::create(checkout, id, &statement, &mut decided).await?;
         return Ok(decided);
     };
 
     let (stored, version) = documents::read::<OrderRevocation>(checkout, id).await?;
-    let hold = stored.order_id.zip(stored.held_version);
+    let hold = hold_of(&stored);
+    let held_version = stored.held_version;
     stored.perform(statement.clone()).map_err(|why| refuse(checkout, why))?;
-    statement.held_version = hold.map(|(_, version)| version);
+    statement.held_version = held_version;
 
     // Staff see a refusal, while that of a buyer's confirmation becomes their task.
     let mut decided = if statement.decided_by.is_some() {
         Box::pin(effects(checkout, id, &mut statement, hold)).await?
     } else {
-        effects_or_hold(checkout, id, &mut statement).await?
+        effects_or_hold(checkout, id, &mut statement, hold).await?
     };
     documents::perform_on::<OrderRevocation>(checkout, id, version, &statement, &mut decided).await?;
     Ok(decided)
@@ -88,6 +93,7 @@ async fn process_due(checkout: &Checkout<'_>, id: Uid, at_ms: i64) -> FlowResult
         return Box::pin(documents::request(checkout, &removal)).await;
     };
 
+    let hold = hold_of(&statement);
     let order = checkout.view()?.order(order)?;
     if order.is_some_and(|order| OrderRevocation::could_stop(&order)) {
         statement.effective_at = Some(Timestamp::clamped(checkout.now_ms + DAY_MS));
@@ -96,13 +102,17 @@ async fn process_due(checkout: &Checkout<'_>, id: Uid, at_ms: i64) -> FlowResult
         statement.confirm();
     }
 
-    let mut decided = effects_or_hold(checkout, id, &mut statement).await?;
+    let mut decided = effects_or_hold(checkout, id, &mut statement, hold).await?;
     documents::perform_on::<OrderRevocation>(checkout, id, version, &statement, &mut decided).await?;
     Ok(decided)
 }
 
-async fn effects_or_hold(checkout: &Checkout<'_>, id: Uid, statement: &mut OrderRevocation) -> FlowResult<Decided> {
-    let hold = statement.order_id.zip(statement.held_version);
+async fn effects_or_hold(
+    checkout: &Checkout<'_>,
+    id: Uid,
+    statement: &mut OrderRevocation,
+    hold: OwnHold,
+) -> FlowResult<Decided> {
     let result = Box::pin(effects(checkout, id, statement, hold)).await;
     let mut decided = match result {
         Err(Halt::Refuse(..)) => {
@@ -113,61 +123,23 @@ async fn effects_or_hold(checkout: &Checkout<'_>, id: Uid, statement: &mut Order
     };
 
     if let Some(order) = statement.order_id.filter(|_| statement.stops_parcels()) {
-        // An order that cannot be shipped refuses the hold. Its payment must then wait for this statement.
-        Box::pin(add_step(checkout, order, OrderCommand::Use, &mut decided)).await?;
-
-        let command = OrderCommand::Staff(StaffOrderAction::Hold(None));
-        match Box::pin(add_step(checkout, order, command, &mut decided)).await {
-            Ok(step) if step.before.status() != OrderStatus::OnHold => {
-                statement.held_version = Some(step.after.version());
-            }
-            Ok(step) => {
-                let shared = checkout.view()?.other_revocation_hold(&step.before, id)?;
-                statement.held_version = statement.held_version.or(shared);
-            }
-            Err(Halt::Refuse(..)) => {}
-            Err(other) => return Err(other),
-        }
+        let step = holds::open(checkout, order, HoldReason::Withdrawal, None, &mut decided).await?;
+        let begins_hold = step.before.status() != step.after.status();
+        let mut others = checkout.view()?.stopping_revocations(order)?.into_iter();
+        let shared = statement.held_version.or_else(|| others.find_map(|(_, other)| other.held_version));
+        statement.held_version = begins_hold.then(|| step.after.version()).or(shared);
     }
     Ok(decided)
 }
 
-/// Returns the order that a transaction makes ready for its shipment, other than by a release. Reads no rows.
-pub(super) fn readied_in(decided: &Decided) -> Option<OrderId> {
-    let is_ready = |status| status == OrderStatus::OnHold || OrderStatus::TO_SHIP.contains(&status);
-    let mut waiting = decided.grants.orders.iter().filter(|grant| !is_ready(grant.terms.status()));
-    waiting.find(|grant| grant.events.iter().any(|event| is_ready(event.status()))).map(|grant| grant.terms.id)
-}
-
-/// Puts an order on hold for the statements that arrived while it was unpaid.
-pub(super) async fn hold_readied(checkout: &Checkout<'_>, order: OrderId, decided: &mut Decided) -> FlowResult<()> {
-    let mut open = checkout.view()?.stopping_revocations(order)?;
-    open.retain(|(id, ..)| decided.grants.documents.iter().all(|grant| grant.id != id.0));
-    if open.is_empty() {
-        return Ok(());
-    }
-
-    let command = OrderCommand::Staff(StaffOrderAction::Hold(None));
-    let held_version = match Box::pin(add_step(checkout, order, command, decided)).await {
-        Ok(step) if step.before.status() != OrderStatus::OnHold => Some(step.after.version()),
-        Ok(_) | Err(Halt::Refuse(..)) => return Ok(()),
-        Err(other) => return Err(other),
-    };
-    for (id, version, statement) in open {
-        let next = OrderRevocation { held_version, ..statement };
-        documents::perform_on::<OrderRevocation>(checkout, id, version, &next, decided).await?;
-    }
-    Ok(())
-}
-
-/// A later hold of staff stays, and so does one that a dispute or another statement needs.
+/// Ends the hold of a statement, unless another one needs it.
 async fn release(checkout: &Checkout<'_>, own: Uid, hold: OwnHold, decided: &mut Decided) -> FlowResult<()> {
-    let Some((id, version)) = hold else { return Ok(()) };
+    let Some((id, held_version)) = hold else { return Ok(()) };
     let order = Box::pin(add_step(checkout, id, OrderCommand::Use, decided)).await?.before;
-    let is_same_hold = order.steps.iter().skip(version as usize).all(|step| step.status == OrderStatus::OnHold);
-    let is_shared = checkout.view()?.other_revocation_hold(&order, own)? == Some(version);
-    if is_same_hold && !is_shared && order.reversals().is_empty() {
-        Box::pin(add_step(checkout, id, OrderCommand::Staff(StaffOrderAction::Release), decided)).await?;
+    // A statement that finds the reason open leaves the order unchanged, so its grant has not waited for that.
+    journal_applied(checkout).await?;
+    if checkout.view()?.stopping_revocations(id)?.iter().all(|(other, _)| *other == own) {
+        holds::end_for_statement(checkout, &order, held_version, decided).await?;
     }
     Ok(())
 }

@@ -242,6 +242,11 @@ impl<'a> Judge<'a> {
         }
     }
 
+    /// Whether a condition is certainly false for every line.
+    pub fn misses(&self, condition: &Expression, cart: &JudgedCart<'_>) -> bool {
+        cart.lines.iter().all(|line| self.holds(condition, cart, line, true) == Ok(false))
+    }
+
     /// Whether a rule or the shipping method excludes these goods. A buyer cannot decline a gift, so it is
     /// left out, and the order is not rejected.
     pub fn bars_gift(&self, sku: SkuId, cart: &JudgedCart<'_>) -> bool {

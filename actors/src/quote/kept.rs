@@ -3,6 +3,7 @@
 
 use agora_domain::{
     Order, SkuId, Uid,
+    automations::Automation,
     document::ListKey,
     id::PrefixedId,
     pricing::{
@@ -19,7 +20,7 @@ use super::{
     supply::Supply,
 };
 use crate::{
-    conditions::ConditionPlace,
+    conditions::{ConditionPlace, VariableSource},
     read::ReadView,
     rules::ShopRules,
 };
@@ -87,6 +88,19 @@ impl ReadView {
         withheld_minor: i64,
     ) -> Result<Option<i64>> {
         self.shortfall_without(rules, order, kept, withheld_minor, &[])
+    }
+
+    /// Returns how much the shortfall of an order grows if it loses some promotions.
+    pub(crate) fn benefit_minor(&self, rules: &ShopRules, order: &Order, lost: &[Uid]) -> Result<Option<i64>> {
+        if lost.is_empty() {
+            return Ok(Some(0));
+        }
+
+        let kept = order.kept_lines();
+        let withheld_minor = order.withheld().map_or(0, |withheld| withheld.minor);
+        let with = self.shortfall_minor(rules, order, &kept, withheld_minor)?;
+        let without = self.shortfall_without(rules, order, &kept, withheld_minor, lost)?;
+        Ok(with.zip(without).map(|(with, without)| without - with))
     }
 
     fn shortfall_without(
@@ -189,6 +203,36 @@ impl ReadView {
             });
             judge.finish().map(|()| broken.map(|(.., text)| text))
         })
+    }
+
+    /// Whether the kept goods of an order miss a condition of an automation that the whole order has met.
+    pub(crate) fn misses_reward(&self, rules: &ShopRules, automation: &Automation, order: &Order) -> Result<bool> {
+        let [sold, kept] = [order.sold_lines(), order.kept_lines()].map(|lines| JudgedCart::of_kept(order, &lines));
+        Supply::of_view(self, rules, |supply| {
+            let judge = Judge::as_agreed(supply, order);
+            let mut conditions = automation.conditions().map(|source| rules.conditions.get(source));
+            let is_missed = conditions.any(|one| judge.misses(&one, &kept) && !judge.misses(&one, &sold));
+            judge.finish().map(|()| is_missed)
+        })
+    }
+
+    /// Whether an order has a promotion for new buyers although its buyer has any other order by now.
+    pub(crate) fn has_lost_first_order(&self, rules: &ShopRules, order: &Order) -> Result<bool> {
+        let conditions = self.first_order_conditions(rules, order)?;
+        Supply::of_view(self, rules, |supply| {
+            let mut judge = Judge::as_agreed(supply, order);
+            judge.placed = None;
+            let cart = JudgedCart::of_order(order);
+            let is_lost = conditions.iter().any(|(_, source)| judge.misses(&rules.conditions.get(source), &cart));
+            judge.finish().map(|()| is_lost)
+        })
+    }
+
+    /// Returns the promotions of an order that are for new buyers, each with its condition.
+    pub(crate) fn first_order_conditions(&self, rules: &ShopRules, order: &Order) -> Result<Vec<(Uid, String)>> {
+        let promotions = self.rules_at_sale(order, rules.pricing.set())?.promotions;
+        let conditions = promotions.into_iter().filter_map(|(id, promotion)| Some((id, promotion.condition.clone()?)));
+        Ok(conditions.filter(|(_, source)| rules.conditions.get(source).names(VariableSource::IsNew)).collect())
     }
 }
 

@@ -1,8 +1,10 @@
 //! The runs of an order's automations, their rewards, and the time at which its parcels count as stuck.
 
+use std::collections::BTreeMap;
+
 use agora_domain::{
     Order, OrderId, OrderStatus, Uid,
-    automations::{AutomationRun, WAIT_MS_MAX},
+    automations::{Automation, AutomationRun, AutomationRunReason, WAIT_MS_MAX},
     fulfilment::{Shipment, TrackingStatus},
     id::PrefixedId,
     pricing::{Coupon, CouponStatus},
@@ -11,6 +13,7 @@ use agora_domain::{
 use agora_storage::Result;
 
 use super::ReadView;
+use crate::{quote::coupons_in_batch, rules::ShopRules};
 
 impl ReadView {
     pub(crate) fn automation_runs(&self, order: OrderId) -> Result<Vec<(Uid, AutomationRun)>> {
@@ -22,14 +25,49 @@ impl ReadView {
         Ok(runs)
     }
 
-    /// Whether a coupon is the reward for a sale that was undone.
-    pub(crate) fn is_unearned(&self, coupon: &Coupon) -> Result<bool> {
-        let Some(id) = coupon.reward_for else { return Ok(false) };
-        Ok(self.order(id)?.is_some_and(|order| order.is_sale_undone()))
+    /// Returns the coupons that reward an order, each with whether its kept goods earn it.
+    pub(crate) fn judged_rewards(&self, rules: &ShopRules, order: &Order) -> Result<BTreeMap<Uid, bool>> {
+        let mut verdicts = BTreeMap::new();
+        for (_, run) in self.automation_runs(order.id)? {
+            let given = Vec::from_iter(run.steps.iter().filter_map(|taken| taken.coupon_id).map(PrefixedId::uid));
+            let has_taken_over = run.reason == Some(AutomationRunReason::CouponSpent);
+            if given.is_empty() && !has_taken_over {
+                continue;
+            }
+
+            let id = run.automation_id.uid();
+            let step = order.steps.get((run.order_version as usize).saturating_sub(1));
+            let then = step.map_or(Ok(None), |step| self.known_as_of::<Automation>(id, step.index))?;
+            let versions = Vec::from_iter(then.into_iter().chain(self.content::<Automation>(id)?));
+            let is_missed = versions.first().map_or(Ok(false), |one| self.misses_reward(rules, one, order))?;
+            let is_earned = !order.is_sale_undone() && !is_missed;
+            verdicts.extend(given.into_iter().map(|coupon| (coupon, is_earned)));
+
+            // Such a run has stopped before its step, and does not name the spent coupon that it has taken over.
+            let steps = versions.iter().filter_map(|one| one.steps.get(run.steps.len())).filter(|_| has_taken_over);
+            for batch in steps.filter_map(|step| step.batch_id) {
+                for coupon in coupons_in_batch(self, order.account, batch.uid())? {
+                    verdicts.entry(coupon).or_insert(is_earned);
+                }
+            }
+        }
+
+        let mut own = BTreeMap::new();
+        for (id, is_earned) in verdicts {
+            let is_its_reward = self.content::<Coupon>(id)?.is_some_and(|one| one.reward_for == Some(order.id));
+            own.extend(is_its_reward.then_some((id, is_earned)));
+        }
+        Ok(own)
     }
 
-    /// Returns a stored coupon as revoked if it is unused and unearned. This is not stored, so a cancellation
-    /// need not look for rewards, and a late payment or a won dispute brings them back.
+    /// Whether a coupon is the reward for a sale that was undone, or no longer earns it.
+    pub(crate) fn is_unearned(&self, coupon: &Coupon) -> Result<bool> {
+        let Some(id) = coupon.reward_for else { return Ok(false) };
+        Ok(coupon.unearned || self.order(id)?.is_some_and(|order| order.is_sale_undone()))
+    }
+
+    /// Returns a stored coupon as revoked if it is unused and unearned. The status is not stored, so a late
+    /// payment or a won dispute brings the coupon back.
     ///
     /// # Errors
     /// Storage errors.

@@ -56,7 +56,7 @@ impl ReadView {
         let rules = shop_rules.pricing.set();
         let Some(first) = orders.last().filter(|_| self.state().feature_level >= AUDIT_LEVEL) else { return Ok(()) };
         case.find_compensation(orders, &self.refunds_of_exchanges(orders)?);
-        if orders.iter().any(|order| !order.reversals().is_empty()) {
+        if orders.iter().any(|order| order.has_reversed_money()) {
             case.flag(CaseFlag::PaymentReversed);
         }
         self.review_level(case, orders, rules)?;

@@ -1,17 +1,27 @@
 //! Reads gift cards together with their wallets.
 
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, BTreeSet},
+    ops::Bound,
+};
+
+use agora_apply::{Posting, audit::AuditList};
 use agora_domain::{
-    Account, Kind, Money, Order, OrderId, OrderStatus, Uid,
+    Account, AccountId, Kind, Money, Order, OrderId, OrderStatus, Uid,
     document::ListKey,
     id::PrefixedId,
+    ledger::LedgerAccount,
     order::{GiftCardObstacle, PaymentMethod},
     payments::{GiftCard, GiftCardSource, Payment},
     shop::CheckoutSettings,
 };
-use agora_storage::Result;
+use agora_storage::{Keyspace, Result};
 
-use super::ReadView;
+use super::{ReadView, SCAN_MAX, audit::listed_place};
 
+/// Maximum number of orders that a dispute follows for one card.
+const PAID_ORDERS_MAX: usize = 1_000;
 /// The version of an account that was created and has received its first balance.
 const FUNDED_VERSION: u64 = 2;
 
@@ -54,6 +64,29 @@ impl ReadView {
         Ok(cards)
     }
 
+    /// Returns the orders that a card has paid, those with the largest payments first.
+    pub(crate) fn orders_paid_by(&self, card: Uid) -> Result<Vec<OrderId>> {
+        let list = AuditList::Object(card);
+        let (from, to) = (list.key(0, 0), list.key(u64::MAX, 0));
+        let changes = self.view.scan(Keyspace::Index, Bound::Included(&from), Bound::Included(&to), true);
+        let indexes =
+            changes.take(SCAN_MAX).map(|row| Ok(listed_place(&row?.0)?.0)).collect::<Result<BTreeSet<_>>>()?;
+
+        let mut paid = BTreeMap::<OrderId, i64>::new();
+        for posting in indexes.into_iter().flat_map(|index| self.postings(index..=index)) {
+            let (_, Posting { order: Some(order), legs, .. }) = posting? else { continue };
+            let of_card = legs.iter().filter(|leg| leg.account == LedgerAccount::GiftCard(AccountId(card)));
+            for leg in of_card.filter(|leg| leg.amount.minor > 0) {
+                *paid.entry(order).or_default() += leg.amount.minor;
+            }
+        }
+
+        let mut orders = Vec::from_iter(paid.keys().copied());
+        orders.sort_by_key(|order| Reverse(paid[order]));
+        orders.truncate(PAID_ORDERS_MAX);
+        Ok(orders)
+    }
+
     pub(crate) fn origin_of_card(&self, card: &GiftCard) -> Result<Option<Order>> {
         card.order_id.map_or(Ok(None), |id| self.order(id))
     }
@@ -71,7 +104,7 @@ impl ReadView {
         let origin = self.origin_of_card(&stored.card)?;
         let is_in_doubt = origin
             .as_ref()
-            .is_some_and(|order| order.status() == OrderStatus::OnHold || order.blocking_reversal().is_some());
+            .is_some_and(|order| order.status() == OrderStatus::OnHold || order.puts_in_doubt(stored.id));
         // The buyer has got this money a second time, from the bank.
         let mut is_repaid = false;
         for mark in origin.iter().filter(|_| stored.card.source == GiftCardSource::Refund).flat_map(Order::reversals) {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use agora_domain::{
     Document, Kind, Order, Uid,
-    aftersales::Aftersale,
+    aftersales::{Aftersale, AftersaleSettings},
     document::{DocumentBody, ListKey},
     id::PrefixedId,
     order::OrderRefund,
@@ -29,6 +29,11 @@ impl ReadView {
     pub fn is_set_up(&self) -> Result<bool> {
         let settings = self.content::<GeneralSettings>(GeneralSettings::KIND.only_id())?;
         Ok(settings.is_some_and(|settings| settings.set_up_at.is_some()))
+    }
+
+    pub(crate) fn holds_shortfalls(&self) -> Result<bool> {
+        let settings = self.content::<AftersaleSettings>(AftersaleSettings::KIND.only_id())?;
+        Ok(settings.is_some_and(|settings| settings.shortfalls_held))
     }
 
     /// # Errors

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use agora_domain::{
     Money, Order, OrderId, SkuId, Uid,
-    aftersales::{Aftersale, CaseType, OrderRevocation, RevocationStatus, line_history},
+    aftersales::{Aftersale, CaseType, OrderRevocation, line_history},
     buyers::{ExceptionConsent, VatResult},
     catalogue::{Product, WithdrawalException},
     document::DocumentBody,
@@ -90,27 +90,12 @@ impl ReadView {
         Ok(())
     }
 
-    /// Returns the `held_version` of an open statement about an order, other than the statement `own`.
-    pub(crate) fn other_revocation_hold(&self, order: &Order, own: Uid) -> Result<Option<u64>> {
-        for id in self.document_ids::<OrderRevocation>(OrderRevocation::of_order(order.id), None, true).take(READS_MAX)
-        {
-            let id = id?.uid();
-            let open = self.content::<OrderRevocation>(id)?.filter(|one| one.status == RevocationStatus::Open);
-            if let Some(version) = open.and_then(|one| one.held_version).filter(|_| id != own) {
-                return Ok(Some(version));
-            }
-        }
-        Ok(None)
-    }
-
-    /// Returns the statements that stop an order's parcels, with their ids and versions.
-    pub(crate) fn stopping_revocations(&self, order: OrderId) -> Result<Vec<(Uid, u64, OrderRevocation)>> {
+    /// Returns the statements that stop an order's parcels.
+    pub(crate) fn stopping_revocations(&self, order: OrderId) -> Result<Vec<(Uid, OrderRevocation)>> {
         let mut stopping = Vec::new();
         for id in self.document_ids::<OrderRevocation>(OrderRevocation::of_order(order), None, true).take(READS_MAX) {
-            let id = id?;
-            if let Some(statement) = self.content(id.uid())?.filter(OrderRevocation::stops_parcels) {
-                stopping.extend(self.document(id)?.map(|document| (id.uid(), document.version, statement)));
-            }
+            let id = id?.uid();
+            stopping.extend(self.content(id)?.filter(OrderRevocation::stops_parcels).map(|statement| (id, statement)));
         }
         Ok(stopping)
     }

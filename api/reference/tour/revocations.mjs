@@ -24,4 +24,8 @@ export async function revocations(tour) {
   tour.describe('confirmRevocation', { body: {}, status: 200, response: tour.examples.acceptRevocation.response });
   tour.describe('keepOrder', { body: {}, status: 200, response: tour.examples.closeRevocation.response });
   tour.ids.order_no = earlier;
+
+  tour.ids.shortfall_id = (await tour.call('listShortfalls', undefined, { query: { status: 'OPEN', limit: 1 } })).data[0].id;
+  await tour.call('getShortfall');
+  await tour.call('acceptShortfall', { note: 'A regular customer.' });
 }

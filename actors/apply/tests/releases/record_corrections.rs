@@ -7,8 +7,8 @@ use agora_domain::{
     fields::{FieldAccess, FieldEntry, FieldOwner, FieldType, FieldValue, OwnField},
     ledger::{LedgerAccount, Leg, transfer},
     order::{
-        LineShare, OrderPayout, OrderRefund, Part, PaymentMethod, PaymentReceipt, Reduction, RefundShares, Share,
-        TermsDate, TermsDates,
+        HoldReason, LineShare, OrderPayout, OrderRefund, Part, PaymentMethod, PaymentReceipt, Reduction, RefundShares,
+        Share, ShortfallMark, ShortfallSource, TermsDate, TermsDates,
     },
     pricing::{
         DeliveryDays, FeePart, MissedBalance, OrderTax, RateOrigin, RateOrigins, TaxBasis, TaxBuyer, TaxComponent,
@@ -123,4 +123,24 @@ pub fn record(shop: &mut Recorder) {
     payment.changes.push(Change::Account(card, AccountEvent::Paid { order: addition, amount: cny(7) }));
     payment.legs.push(Leg { account: LedgerAccount::GiftCard(card), amount: cny(7) });
     shop.commit([payment]);
+
+    let reasons = [
+        HoldReason::Unrecorded,
+        HoldReason::Staff,
+        HoldReason::Automation(Uid(91)),
+        HoldReason::Dispute,
+        HoldReason::Withdrawal,
+        HoldReason::FirstOrder,
+        HoldReason::Shortfall(Uid(92)),
+    ];
+    step(shop, id, Paid, &reasons.map(|reason| Part::Hold { reason, is_open: false }));
+    for source in [
+        ShortfallSource::Price,
+        ShortfallSource::Reward(Uid(93)),
+        ShortfallSource::GiftCard(card.0),
+        ShortfallSource::NotNew,
+    ] {
+        let mark = ShortfallMark { id: Uid(92), source, is_open: false };
+        step(shop, id, Paid, &[Part::Shortfall(mark), Part::Accepted { source, minor: 7 }]);
+    }
 }

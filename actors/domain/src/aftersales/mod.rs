@@ -20,6 +20,7 @@ mod payback;
 mod request;
 mod revocation;
 mod settings;
+mod shortfall;
 mod status;
 mod steps;
 mod withholding;
@@ -42,6 +43,7 @@ pub use self::{
     },
     revocation::{CaseRevocation, OrderRevocation, RevocationDoubt, RevocationStatus},
     settings::AftersaleSettings,
+    shortfall::{Shortfall, ShortfallCause, ShortfallStatus},
     status::CaseStatus,
     steps::CaseContext,
 };

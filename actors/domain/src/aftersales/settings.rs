@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::case::{CaseFlag, CaseType};
 use crate::{
-    document::{AUDIT_LEVEL, DocumentBody, DocumentKind, FULFILMENT_LEVEL, NoAction},
+    document::{AUDIT_LEVEL, DocumentBody, DocumentKind, FULFILMENT_LEVEL, GUARDS_LEVEL, NoAction},
     id::OrderId,
     money::Currency,
     order::Order,
@@ -57,6 +57,10 @@ pub struct AftersaleSettings {
     /// Whether buyers' photos need the token in their link. Default: false.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub private_photos: bool,
+    /// Whether a benefit that a withdrawal, a cancellation or a dispute leaves unearned becomes a task, and holds
+    /// the unshipped goods. Default: false.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub shortfalls_held: bool,
 }
 
 impl Default for AftersaleSettings {
@@ -75,6 +79,7 @@ impl Default for AftersaleSettings {
             return_window: None,
             support_daily_limit_minor: None,
             private_photos: false,
+            shortfalls_held: false,
         }
     }
 }
@@ -119,6 +124,7 @@ impl DocumentBody for AftersaleSettings {
             ("return_window", AUDIT_LEVEL),
             ("support_daily_limit_minor", AUDIT_LEVEL),
             ("private_photos", AUDIT_LEVEL),
+            ("shortfalls_held", GUARDS_LEVEL),
         ],
         personal_data: None,
     };

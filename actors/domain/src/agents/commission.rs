@@ -120,7 +120,7 @@ pub struct Commission {
     pub released_at: Option<Timestamp>,
     /// Whether it stays at 0, because staff have voided it or its order was paid with test money.
     pub voided: bool,
-    /// The contact data or the WeChat user that the buyer has in common with the agent. Agents do not see it.
+    /// The reasons for a review, such as contact data that the buyer shares with the agent. Agents do not see it.
     #[serde(default, skip_serializing_if = "is_default")]
     pub flags: Vec<CommissionFlag>,
     /// Who has accepted or voided it. Agents do not see it.

@@ -14,7 +14,7 @@ use crate::{
 /// Minimum number of digits of a telephone number that is compared. Shorter ones are placeholders.
 const PHONE_DIGITS_MIN: usize = 7;
 
-/// Data that a buyer has in common with the agent.
+/// Data that a buyer has in common with the agent. `DISPUTED_CARD`: a gift card with disputed money has paid the order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 #[schemars(inline)]
@@ -23,6 +23,7 @@ pub enum CommissionFlag {
     OwnAddress,
     OwnEmail,
     OwnPayer,
+    DisputedCard,
 }
 
 impl CommissionFlag {

@@ -83,7 +83,7 @@ pub struct AutomationRun {
     pub earlier_steps: usize,
     /// The end of its wait. Null if it has ended, or continues at once.
     pub next_at: Option<Timestamp>,
-    /// The version of the order that has the reason of its hold. Null once staff have taken the hold over.
+    /// The version of the order that has the note of its hold. Null once staff have taken the hold over.
     pub held_version: Option<u64>,
     /// The version that the order had when the run last waited or ended.
     pub order_version: u64,

@@ -12,7 +12,7 @@ use super::{
     request::{DocumentOperation, DocumentRequest},
 };
 use crate::{
-    aftersales::{Aftersale, AftersaleSettings, OrderRevocation},
+    aftersales::{Aftersale, AftersaleSettings, OrderRevocation, Shortfall},
     agents::{
         Agent, AgentBalance, AgentDelivery, AgentMovement, AgentSettings, AgentStock, BalanceAdjustment, BalanceEntry,
         Commission, CommissionSettings, PayoutGuard, Withdrawal,
@@ -104,6 +104,7 @@ const KINDS: &[DocumentRules] = &[
     DocumentRules::of::<StockCheck>(),
     DocumentRules::of::<Aftersale>(),
     DocumentRules::of::<AftersaleSettings>(),
+    DocumentRules::of::<Shortfall>(),
     DocumentRules::of::<OrderRevocation>(),
     DocumentRules::of::<WalletCredit>(),
     DocumentRules::of::<GiftCard>(),

@@ -4,9 +4,10 @@
 //! payment, its invoice and its commissions, and is not affected if the addition is never paid.
 
 use super::{
-    command::{OrderCommand, StaffOrderAction},
+    command::OrderCommand,
     decide_case::check_not_replacement,
     decision::{OrderDecision, amend, not_allowed},
+    hold_reason::HoldReason,
     parts::Part,
     state::Order,
     status::OrderStatus,
@@ -15,6 +16,12 @@ use crate::{document::CodedRefusal, id::OrderId, sku::LocationId, stock::SkuPoli
 
 /// Maximum number of additions to one order, including cancelled ones.
 const ADDITIONS_MAX: usize = 10;
+
+pub enum AdditionStep {
+    /// Its command depends on the feature level.
+    Hold,
+    Command(OrderCommand),
+}
 
 impl Order {
     /// Returns the order to which this one adds goods.
@@ -56,8 +63,8 @@ impl Order {
         self.status() == OrderStatus::OnHold || self.status().is_cancelled() || has_left_disputed
     }
 
-    /// Returns the command by which this addition follows a change of its first order, except a shipment.
-    pub fn command_to_follow(&self, before: &Self, after: &Self, is_by_buyer: bool) -> Option<OrderCommand> {
+    /// Returns how this addition follows a change of its first order, except a shipment.
+    pub fn step_to_follow(&self, before: &Self, after: &Self, is_by_buyer: bool) -> Option<AdditionStep> {
         let moved_to = after.address().filter(|new| Some(*new) != before.address());
         let is_cancelled = after.status().is_cancelled() && !before.status().is_cancelled();
         let was_held = before.status() == OrderStatus::OnHold;
@@ -65,32 +72,20 @@ impl Order {
         // Staff who release a disputed order and ship it have accepted the risk.
         let is_sent = after.status().is_shipped() && !before.status().is_shipped();
         let is_stopped = after.stops_additions() && !before.stops_additions() && !is_sent;
-        let has_shared_hold = self.has_hold_of(before);
+        let has_shared_hold = self.hold_reasons() == [HoldReason::FirstOrder];
         let has_same_address = self.address() == before.address();
         let is_unpaid = self.is_editable() || (has_shared_hold && self.received_minor().is_none());
 
-        match moved_to {
+        let command = match moved_to {
             Some(new) if has_same_address => {
-                Some(OrderCommand::ChangeAddress { address: Box::new(new.clone()), keeps_price: true, is_by_buyer })
+                OrderCommand::ChangeAddress { address: Box::new(new.clone()), keeps_price: true, is_by_buyer }
             }
-            _ if is_cancelled && is_unpaid => Some(OrderCommand::Cancel { reason: String::new() }),
-            _ if is_stopped => Some(OrderCommand::Staff(StaffOrderAction::Hold(None))),
-            _ if is_released && has_shared_hold && has_same_address => {
-                Some(OrderCommand::Staff(StaffOrderAction::Release))
-            }
-            _ => None,
-        }
-    }
-
-    /// Whether this addition is on hold only because of `first`. Such a hold is in the log entry of a step
-    /// of that order, or of the addition's payment.
-    fn has_hold_of(&self, first: &Self) -> bool {
-        let last_free = self.steps.iter().rposition(|step| step.status != OrderStatus::OnHold).unwrap_or(0);
-        let Some(hold) = self.steps.get(last_free + 1) else { return false };
-
-        let is_passed_on = first.steps.iter().chain([&self.steps[last_free]]).any(|step| step.index == hold.index);
-        let has_own_reason = self.parts_of(last_free + 2).any(|part| matches!(part, Part::StaffNote(_)));
-        is_passed_on && !has_own_reason && self.reversals().is_empty()
+            _ if is_cancelled && is_unpaid => OrderCommand::Cancel { reason: String::new() },
+            _ if is_stopped => return Some(AdditionStep::Hold),
+            _ if is_released && has_same_address => OrderCommand::EndHold(HoldReason::FirstOrder),
+            _ => return None,
+        };
+        Some(AdditionStep::Command(command))
     }
 }
 

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     goods::{CaseHold, LineUnits},
+    hold_reason::HoldReason,
     parts::{Line, Overtimes, Part, ShippingDetails, StaffNote},
     payment::{CapturedPayment, OfferedCard, PaidOut, PaymentRequest, RefundOrder, ReversalMark},
     status::OrderStatus,
@@ -279,6 +280,15 @@ pub enum OrderCommand {
         now_ms: i64,
         levels: CustomerLevels,
     },
+    /// Opens a reason of a hold. Needs feature level 10.
+    Hold {
+        reason: HoldReason,
+        note: Option<StaffNote>,
+    },
+    /// Ends one reason, and releases the order with its last.
+    EndHold(HoldReason),
+    /// Adds [`Part::Shortfall`] and [`Part::Accepted`], which were decided under a grant of the order.
+    MarkShortfall(Vec<Part>),
     /// Repeats a command that was refused with [`OrderRefusal::NeedsRefundId`].
     WithRefundId(Uid, Box<Self>),
 }
@@ -331,6 +341,9 @@ impl OrderCommand {
             | Self::CloseAndReduce { .. }
             | Self::Postpone { .. }
             | Self::PayByCard { .. }
+            | Self::Hold { .. }
+            | Self::EndHold(_)
+            | Self::MarkShortfall(_)
             | Self::WithRefundId(..) => None,
         }
     }

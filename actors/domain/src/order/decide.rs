@@ -17,8 +17,9 @@ use super::{
     decide_reduction::{ReductionContext, advanced, close_unpaid, remove},
     decide_refund::{check_no_request, pay_out, refund, refund_rest, reject},
     decide_reversal::{mark, reverse},
-    decision::{NO_CHANGE, OrderDecision, amend, invalid_transition, not_allowed, transition},
+    decision::{NO_CHANGE, OrderDecision, amend, check_staff_steps, invalid_transition, not_allowed, transition},
     event::OrderEvent,
+    holds::{change_reasons, end_hold, hold, release},
     late_money::{await_transit, end_revival},
     own_fields::correct_fields,
     parts::{Overtimes, Part, ShippingDetails},
@@ -36,9 +37,6 @@ use crate::{
 
 /// Maximum number of edits and changes of address of one order. Each edit adds a bill to the row.
 pub const REVISIONS_MAX: usize = 10;
-/// Number of steps from which an order accepts no more notes, tags and holds. Steps of parcels and
-/// cases do not count, so buyers alone cannot reach it.
-pub const STAFF_STEPS_MAX: usize = 100;
 
 /// `refund_id` is for the refund that a cancellation may need.
 pub(super) fn decide(order: &Order, command: &OrderCommand, refund_id: Option<Uid>) -> OrderDecision {
@@ -120,6 +118,9 @@ pub(super) fn decide(order: &Order, command: &OrderCommand, refund_id: Option<Ui
         },
         OrderCommand::PayByCard { card, now_ms, levels } => pay_by_card(order, card, *now_ms, levels),
         OrderCommand::Postpone { now_ms } => postpone(order, *now_ms),
+        OrderCommand::Hold { reason, note } => hold(order, *reason, note.as_ref()),
+        OrderCommand::EndHold(reason) => end_hold(order, *reason),
+        OrderCommand::MarkShortfall(parts) => change_reasons(order, parts.clone()),
         OrderCommand::WithRefundId(id, command) => decide(order, command, Some(*id)),
     }
 }
@@ -263,9 +264,9 @@ fn manage(order: &Order, action: &StaffOrderAction, refund_id: Option<Uid>) -> O
         }
         (StaffOrderAction::Tag(tags), _) if tags == order.tags() => NO_CHANGE,
         (StaffOrderAction::Hold(_) | StaffOrderAction::Note(_) | StaffOrderAction::Tag(_), _)
-            if counted_steps(order) >= STAFF_STEPS_MAX =>
+            if let Err(refusal) = check_staff_steps(order) =>
         {
-            Err(CodedRefusal::limit("the changes to the order", STAFF_STEPS_MAX).into())
+            Err(refusal)
         }
         (StaffOrderAction::CorrectFields(correction), _) => correct_fields(order, correction),
         (StaffOrderAction::Note(note), _) => Ok(amend(order, "", vec![Part::StaffNote(note.clone())])),
@@ -273,9 +274,7 @@ fn manage(order: &Order, action: &StaffOrderAction, refund_id: Option<Uid>) -> O
         (StaffOrderAction::Hold(reason), _) => {
             transition(order, OnHold, Cause::Request, "", reason.iter().cloned().map(Part::StaffNote).collect())
         }
-        (StaffOrderAction::Release, OnHold) => {
-            transition(order, order.shippable_status(), Cause::Request, "", Vec::new())
-        }
+        (StaffOrderAction::Release, OnHold) => release(order),
         (StaffOrderAction::Release, _) => Err(not_allowed(order, "is not on hold")),
         // The carrier's report may arrive after the buyer's confirmation.
         (StaffOrderAction::Deliver, _) if order.step_to(Completed).is_some() => NO_CHANGE,
@@ -297,11 +296,6 @@ fn manage(order: &Order, action: &StaffOrderAction, refund_id: Option<Uid>) -> O
         (StaffOrderAction::ConfirmRefund { .. }, _) if order.step_to(Refunding).is_some() => NO_CHANGE,
         (StaffOrderAction::ConfirmRefund { .. }, _) => Err(not_allowed(order, "does not wait for a refund")),
     }
-}
-
-fn counted_steps(order: &Order) -> usize {
-    let is_of_goods = |part: &Part| matches!(part, Part::Parcel(_) | Part::ParcelDelivered(_) | Part::Case(_));
-    order.steps.len() - order.parts.iter().filter(|(_, part)| is_of_goods(part)).count()
 }
 
 /// Moves the order to a status, unless it has had that status already.

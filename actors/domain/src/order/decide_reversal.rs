@@ -142,21 +142,3 @@ pub(super) fn mark(order: &Order, mark: ReversalMark, holds: bool) -> OrderDecis
     }
     Ok(amend(order, "", parts))
 }
-
-/// Holds an order that becomes paid although one of its payments has a reversal: the reversal was
-/// reported before the capture, or concerns a deposit.
-pub(super) fn with_hold(order: &Order, mut events: Vec<OrderEvent>) -> Vec<OrderEvent> {
-    let Some(paid) = events.last().filter(|event| event.status() == OrderStatus::Paid && event.completes_payment())
-    else {
-        return events;
-    };
-    let is_paid_by = |payment| {
-        order.has_taken(payment)
-            || paid.parts().iter().any(|part| matches!(part, Part::ReceiptSource(source) if source.payment == payment))
-    };
-    if let Some(mark) = order.reversals().into_iter().find(|mark| is_paid_by(mark.payment)) {
-        let parts = vec![Part::Reversal(mark)];
-        events.push(OrderEvent::step(OrderStatus::Paid, OrderStatus::OnHold, Cause::Request, String::new(), parts));
-    }
-    events
-}

@@ -11,6 +11,10 @@ use super::{
 };
 use crate::document::{CodedRefusal, RefusalCode};
 
+/// Number of steps from which an order accepts no more notes, tags and holds. Steps of parcels, cases
+/// and shortfalls do not count, so buyers alone cannot reach it.
+pub const STAFF_STEPS_MAX: usize = 100;
+
 pub(super) type OrderDecision = Result<Vec<OrderEvent>, OrderRefusal>;
 
 pub(super) const NO_CHANGE: OrderDecision = Ok(Vec::new());
@@ -45,4 +49,13 @@ pub(super) fn status_refusal(order: &Order, reason: &str, mut details: Value) ->
     details["status"] = status.into();
     details["allowed_transitions"] = order.allowed_transitions().iter().map(|status| status.as_str()).collect();
     CodedRefusal::new(RefusalCode::InvalidTransition, format!("the order is {status} and {reason}"), &details)
+}
+
+pub(super) fn check_staff_steps(order: &Order) -> Result<(), OrderRefusal> {
+    let is_of_goods =
+        |part: &Part| matches!(part, Part::Parcel(_) | Part::ParcelDelivered(_) | Part::Case(_) | Part::Shortfall(_));
+    if order.steps.len() - order.parts.iter().filter(|(_, part)| is_of_goods(part)).count() >= STAFF_STEPS_MAX {
+        return Err(CodedRefusal::limit("the changes to the order", STAFF_STEPS_MAX).into());
+    }
+    Ok(())
 }

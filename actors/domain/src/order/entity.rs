@@ -6,8 +6,8 @@ use super::{
     command::{OrderCommand, OrderRefusal},
     decide::decide,
     decide_parcel::with_following_steps,
-    decide_reversal::with_hold,
     event::OrderEvent,
+    holds::with_holds,
     parts::{Line, Part},
     state::{Order, Step},
     status::{Cause, OrderStatus},
@@ -40,7 +40,7 @@ impl Entity for Order {
 
     fn decide(state: Option<&Self>, command: &OrderCommand) -> Result<Vec<OrderEvent>, OrderRefusal> {
         let order = state.ok_or(OrderRefusal::NotFound)?;
-        decide(order, command, None).map(|events| with_following_steps(order, with_hold(order, events)))
+        decide(order, command, None).map(|events| with_following_steps(order, with_holds(order, events)))
     }
 
     fn evolve(state: &mut Option<Self>, event: &OrderEvent, at: At) -> Result<(), Impossible> {

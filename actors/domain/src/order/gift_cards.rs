@@ -109,6 +109,13 @@ impl Order {
         of_cards.map(|left| left.amount.minor).sum()
     }
 
+    /// Returns the money that the order still has of one card.
+    pub fn money_of_card_minor(&self, card: Uid) -> i64 {
+        let is_kept = !self.status().is_cancelled() || self.needs_refund_document();
+        let left = self.receipts_left().into_iter().filter(|left| self.card_of(left.receipt as usize) == Some(card));
+        if is_kept { left.map(|left| left.amount.minor).sum() } else { 0 }
+    }
+
     /// Whether cards would pay for other cards once these shares are no longer charged.
     pub(super) fn buys_cards_with_cards_without(&self, removed: &RefundShares) -> bool {
         let goods_minor = self.payable_for_goods().minor - removed.amount_minor() + self.for_cards_minor(removed);

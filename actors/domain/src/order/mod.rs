@@ -41,12 +41,15 @@ mod gift_cards;
 mod goods;
 mod goods_check;
 mod held_stock;
+mod hold_reason;
+mod holds;
 mod kept_benefits;
 mod last_change;
 mod late_money;
 mod line_progress;
 mod origins;
 mod own_fields;
+mod part_effect;
 mod parts;
 mod payment;
 mod personalised_stock;
@@ -60,6 +63,7 @@ mod replacement;
 mod sale_booking;
 mod savings;
 mod settlement;
+mod shortfalls;
 mod state;
 mod status;
 mod tax_correction;
@@ -70,19 +74,23 @@ mod unsold;
 mod used_limits;
 mod won_dispute;
 
+pub use additions::AdditionStep;
 pub use agents::{AgentCredit, LevelAgent, OrderAgents};
 pub use command::{OrderAction, OrderCommand, OrderCorrection, OrderRefusal, ParcelRequest, Removal, StaffOrderAction};
 pub use commissions::{LevelCommission, LineCommission};
-pub use decide::{REVISIONS_MAX, STAFF_STEPS_MAX};
+pub use decide::REVISIONS_MAX;
 pub use decide_payment::ATTEMPTS_MAX;
 pub use decide_refund::REFUNDS_MAX;
 pub use decide_reversal::disputed;
+pub use decision::STAFF_STEPS_MAX;
 pub use event::OrderEvent;
 pub use gift_cards::GiftCardObstacle;
 pub use goods::{CaseHold, CaseUnits, LineUnits, Parcel, Replaces, Withdrawn};
+pub use hold_reason::{HoldReason, ShortfallMark, ShortfallSource};
 pub use last_change::changes_sale;
 pub use late_money::transit_deadline_ms;
 pub use line_progress::LineProgress;
+pub use part_effect::PartEffect;
 pub use parts::{
     Holdings, LINE_PICTURES_LEVEL, LINES_MAX, Line, LinePictures, Overtimes, Part, ShippingDetails, StaffNote,
     VisitorOrder,

@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::{
     agents::OrderAgents,
     goods::{CaseHold, Parcel, Replaces, Withdrawn},
+    hold_reason::{HoldReason, ShortfallMark, ShortfallSource},
     payment::{OpenAttempt, OrderRefund, PaidOut, PaymentMethod, PaymentReceipt, ReceiptSource, ReversalMark},
     reduction::Reduction,
     refund_shares::RefundShares,
@@ -281,6 +282,17 @@ pub enum Part {
     GiftCardLines(Vec<u32>),
     /// Follows the receipt that this gift card has paid.
     PaidByCard(Uid),
+    /// Used from feature level 10, like all following variants. A release ends all reasons without a part.
+    Hold {
+        reason: HoldReason,
+        is_open: bool,
+    },
+    Shortfall(ShortfallMark),
+    /// Staff have accepted or caused a shortfall of this amount.
+    Accepted {
+        source: ShortfallSource,
+        minor: i64,
+    },
 }
 
 impl Part {

@@ -324,6 +324,9 @@ impl Order {
             | Part::Replaced { .. }
             | Part::StaffNote(_)
             | Part::Tags(_)
+            | Part::Hold { .. }
+            | Part::Shortfall(_)
+            | Part::Accepted { .. }
             | Part::Visitor(_)
             | Part::Agents(_)
             | Part::Restock(_)

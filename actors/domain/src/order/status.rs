@@ -23,7 +23,7 @@ pub enum OrderStatus {
     /// The deposit of a presale is paid; the balance cannot be paid yet.
     DepositPaid = 7,
     AwaitingBalance = 8,
-    /// Staff have blocked the shipment.
+    /// The shipment is blocked.
     OnHold = 9,
     /// The carrier has delivered the order; the customer has not confirmed that yet.
     Delivered = 10,
@@ -85,6 +85,11 @@ impl OrderStatus {
     /// Whether the order waits for its first payment, and expires without it.
     pub fn awaits_payment(self) -> bool {
         matches!(self, Self::Created | Self::Paying)
+    }
+
+    /// Whether goods can be shipped, or could be without a hold.
+    pub fn is_ready(self) -> bool {
+        self == Self::OnHold || Self::TO_SHIP.contains(&self)
     }
 
     /// Whether all goods have left the warehouse, and the sale is still in effect.

@@ -151,6 +151,11 @@ mod invariant {
     }
 
     #[test]
+    fn an_order_is_held_while_a_reason_is_open() {
+        holds(&subject::actions::<Order>(), |actions| order::is_held_while_a_reason_is_open(&actions));
+    }
+
+    #[test]
     fn of_an_account() {
         holds(&subject::actions::<Account>(), |actions| plain::invariant::<Account>(&actions));
     }

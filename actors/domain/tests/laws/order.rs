@@ -4,8 +4,8 @@ use agora_domain::{
     AccountId, At, Currency, Entity, Money, Order, OrderCommand, OrderEvent, OrderStatus, ShippingDetails, SkuId, Uid,
     media::PictureHash,
     order::{
-        Cause, Line, LineUnits, OrderRefusal, Overtimes, Part, PaymentMethod, PaymentReceipt, PaymentRequest, Removal,
-        StaffOrderAction,
+        Cause, HoldReason, Line, LineUnits, OrderRefusal, Overtimes, Part, PaymentMethod, PaymentReceipt,
+        PaymentRequest, Removal, StaffOrderAction,
     },
 };
 use proptest::{prelude::*, sample::select};
@@ -96,7 +96,10 @@ impl Subject for Order {
             StaffOrderAction::ConfirmRefund { reference: String::new() },
             StaffOrderAction::Tag(vec!["gift".into()]),
         ];
+        let reason = || select(vec![HoldReason::Staff, HoldReason::Automation(Uid(1)), HoldReason::Withdrawal]);
         prop_oneof![
+            2 => reason().prop_map(|reason| OrderCommand::Hold { reason, note: None }),
+            2 => reason().prop_map(OrderCommand::EndHold),
             4 => select(&PaymentMethod::ALL[..=4]).prop_map(pay),
             1 => Just(OrderCommand::PayOnDelivery { expected_total: None }),
             1 => Just(OrderCommand::Cancel { reason: "changed my mind".into() }),
@@ -191,6 +194,24 @@ pub fn every_version_is_remembered(actions: &[OrderCommand]) -> Result<(), Strin
     for (version, then) in (1..).zip(&seen) {
         if last.clone().at_version(version) != *then || then.version() != version {
             return Err(format!("version {version} was {then:?}"));
+        }
+    }
+    Ok(())
+}
+
+/// Looks only between decisions, because a payment and the hold that it begins are two events.
+pub fn is_held_while_a_reason_is_open(actions: &[OrderCommand]) -> Result<(), String> {
+    let (mut state, mut index) = opened::<Order>();
+    for command in actions {
+        for event in Order::decide(state.as_ref(), command).unwrap_or_default() {
+            index += 1;
+            evolve(&mut state, &event, index)?;
+        }
+
+        let order = state.as_ref().expect("placed");
+        let reasons = order.hold_reasons();
+        if order.status().is_ready() && (order.status() == OrderStatus::OnHold) == reasons.is_empty() {
+            return Err(format!("{command:?} left the reasons {reasons:?} on {order:?}"));
         }
     }
     Ok(())

@@ -15,6 +15,7 @@ use agora_domain::{
     id::PrefixedId,
     json_reader::from_json,
     ledger::{self, LedgerAccount},
+    order::ShortfallSource,
     payments::Payment,
     time::{DAY_MS, MINUTE_MS, Timestamp},
     transaction::Outcome,
@@ -32,7 +33,7 @@ use crate::{
     read::OrderFilter,
 };
 
-/// Time by which an open case, refund or dispute postpones a release, in milliseconds.
+/// Time by which an open case, refund, dispute or shortfall postpones a release, in milliseconds.
 const POSTPONEMENT_MS: i64 = 60 * 60 * 1_000;
 /// Days by which a period of withdrawal can be longer: the rest of its last day, a weekend and holidays.
 const WITHDRAWAL_MARGIN_DAYS: i64 = 6;
@@ -147,6 +148,8 @@ async fn process_due(
         commission.voided = true;
     } else if let Some(later_ms) = postponed_ms(checkout, &order, checkout.now_ms.max(at_ms), decided).await? {
         commission.release_at = Some(Timestamp::clamped(later_ms));
+    } else if order.has_accepted_card() && !commission.flags.contains(&CommissionFlag::DisputedCard) {
+        commission.flag(vec![CommissionFlag::DisputedCard]);
     } else {
         commission.released_at = Some(Timestamp::clamped(checkout.now_ms));
     }
@@ -166,6 +169,7 @@ async fn postponed_ms(
         order.cases().iter().any(|hold| hold.is_open)
             || order.requested_refund().is_some()
             || order.blocking_reversal().is_some()
+            || order.open_shortfalls().iter().any(|mark| mark.source != ShortfallSource::Price)
     };
     if has_claim(order) {
         return Ok(Some(now_ms + POSTPONEMENT_MS));

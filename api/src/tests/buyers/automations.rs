@@ -1,12 +1,15 @@
 //! Automations. `webhooks.rs` has their calls, and `cluster-tests/tests/suite` a restore and a killed leader.
 
+
 use agora_api_base::response::{schema::merge, time::Time};
 use agora_api_people::privacy::erase_due;
+use agora_domain::document::TERMS_LEVEL;
 
 use super::*;
 use crate::tests::{
     mailbox::{Mailbox, STAFF_ADDRESS},
     provider_bench::{pass_minutes, pausable_world},
+    reversals::upgrading::found_at_level,
     rules::{check_fields, check_invalid, create},
 };
 
@@ -288,7 +291,17 @@ async fn a_release_ends_only_the_hold_of_an_automation() {
 
 #[tokio::test(start_paused = true)]
 async fn the_last_of_two_holders_releases_unless_staff_have_held_the_order_too() {
-    let shop = AutomatedShop::with_paused_clock().await;
+    check_two_holders(AutomatedShop::with_paused_clock().await).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn holds_without_reasons_end_in_the_same_way_during_an_upgrade() {
+    let world = pausable_world();
+    found_at_level(&world, TERMS_LEVEL);
+    check_two_holders(AutomatedShop::of(Bench::in_world(Mailbox::config(), world).await).await).await;
+}
+
+async fn check_two_holders(shop: AutomatedShop) {
     shop.on("ready", None, &[action("HOLD"), wait("100s"), action("RELEASE")]).await;
     shop.on("paid", None, &[wait("10s"), action("HOLD"), wait("150s"), action("RELEASE")]).await;
     let orders = [shop.paid(1).await, shop.paid(1).await, shop.paid(1).await];

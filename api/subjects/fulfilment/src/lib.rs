@@ -6,6 +6,7 @@ mod jobs;
 mod parsed;
 mod revocations;
 mod shipments;
+mod shortfalls;
 
 use agora_api_base::{
     endpoint::Endpoint,
@@ -29,13 +30,21 @@ const CHAPTER: Chapter = Chapter {
             "Returns, exchanges and claims. `allowed_actions` lists the next steps of a case.",
         ),
         ("revocations", "Withdrawals from orders", "The statements by which consumers use their right of withdrawal."),
+        ("shortfalls", "Shortfalls", "Benefits that orders keep although their reason was taken back."),
         ("carriers", "Carriers", "The carriers that the shop knows."),
         ("carrier-accounts", "Carrier accounts", "The accounts of the shop at carriers and tracking services."),
     ],
 };
 
 fn endpoints() -> Vec<Endpoint> {
-    [shipments::endpoints(), aftersales::endpoints(), revocations::endpoints(), carriers::endpoints()].concat()
+    [
+        shipments::endpoints(),
+        aftersales::endpoints(),
+        revocations::endpoints(),
+        shortfalls::endpoints(),
+        carriers::endpoints(),
+    ]
+    .concat()
 }
 
 fn start(api: &ApiState) {

@@ -29,7 +29,7 @@ use agora_api_base::{
 };
 use agora_domain::{
     Currency, ErrorText, OrderStatus,
-    aftersales::{Aftersale, CaseStatus, OrderRevocation},
+    aftersales::{Aftersale, CaseStatus, OrderRevocation, Shortfall},
     agents::{Agent, AgentStatus, BalanceAdjustment, Commission, Withdrawal, WithdrawalStatus},
     automations::AutomationRun,
     buyers::VatCheck,
@@ -153,6 +153,9 @@ struct TasksView {
     /// Withdrawals of consumers that wait for staff.
     #[serde(skip_serializing_if = "Option::is_none")]
     revocations_open: Option<u64>,
+    /// Benefits that orders keep although their reason was taken back.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    shortfalls_open: Option<u64>,
     /// Messages from the contact form that wait for staff.
     #[serde(skip_serializing_if = "Option::is_none")]
     enquiries_open: Option<u64>,
@@ -361,6 +364,7 @@ async fn tasks(call: Call) -> ApiResult<Json<TasksView>> {
         revocations_to_refund: if has_orders { rows.due_revocation_refunds(call.api.shop.wall_ms())? } else { None },
         enquiries_open: waiting::<Enquiry>(&rows, Enquiry::OPEN, call.may(Permission::CustomersRead))?,
         revocations_open: waiting::<OrderRevocation>(&rows, OrderRevocation::OPEN, has_orders)?,
+        shortfalls_open: waiting::<Shortfall>(&rows, Shortfall::OPEN, has_orders)?,
         automation_runs_failed: waiting::<AutomationRun>(&rows, AutomationRun::FAILED, has_orders)?,
         reviews_to_moderate: waiting::<Review>(
             &rows,

@@ -12,8 +12,8 @@ use super::{
 };
 use crate::{
     document::{
-        AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, ListKey, PersonalData, RefusalCode,
-        SELLING_LEVEL, TERMS_LEVEL,
+        AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, GUARDS_LEVEL, ListKey, PersonalData,
+        RefusalCode, SELLING_LEVEL, TERMS_LEVEL,
     },
     id::{AccountId, OrderId, PrefixedId, Uid, as_text},
     json_text::optional_id,
@@ -84,6 +84,10 @@ pub struct Coupon {
     #[serde(default, with = "optional_id", skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Option<OrderId>")]
     pub reward_for: Option<OrderId>,
+    /// Whether the goods that are left of that order miss the automation's condition. An unused coupon is then
+    /// `REVOKED` too.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub unearned: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -122,6 +126,10 @@ pub enum CouponAction {
         order: OrderId,
         ends_at: Option<Timestamp>,
     },
+    /// The order that it rewards has stopped earning it, or earns it again.
+    Judge {
+        is_earned: bool,
+    },
 }
 
 impl Coupon {
@@ -150,6 +158,7 @@ impl Coupon {
             deferred: false,
             printed_by: None,
             reward_for: None,
+            unearned: false,
         }
     }
 
@@ -267,7 +276,17 @@ impl DocumentBody for Coupon {
         name: "coupon",
         id_prefix: "cpn_",
         event_prefix: "marketing.coupon",
-        event_verbs: &["created", "locked", "unlocked", "redeemed", "returned", "revoked", "released", "reassigned"],
+        event_verbs: &[
+            "created",
+            "locked",
+            "unlocked",
+            "redeemed",
+            "returned",
+            "revoked",
+            "released",
+            "reassigned",
+            "judged",
+        ],
         read_permission: Permission::PromotionsRead,
         audit_topic: AuditTopic::Prices,
         level: SELLING_LEVEL,
@@ -276,6 +295,8 @@ impl DocumentBody for Coupon {
             ("deferred", AUDIT_LEVEL),
             ("printed_by", AUDIT_LEVEL),
             ("reward_for", TERMS_LEVEL),
+            ("unearned", GUARDS_LEVEL),
+            ("judge", GUARDS_LEVEL),
         ],
         personal_data: Some(&PersonalData { owners: "customer_id", texts: "revoke_reason", ..PersonalData::EMPTY }),
     };
@@ -284,6 +305,10 @@ impl DocumentBody for Coupon {
     fn perform(self, action: CouponAction) -> Result<(Self, &'static str), CodedRefusal> {
         use CouponStatus::{Available, Locked, Redeemed, Released, Revoked};
         Ok(match (self.status, action) {
+            // Its order has changed since the purchase was priced.
+            (_, CouponAction::Lock { .. }) if self.unearned => {
+                return Err(Self::unavailable(&self.code, RejectionReason::CouponRevoked));
+            }
             // A late payment revives the order.
             (Released, CouponAction::Lock { order, .. }) if self.order_no == Some(order.number()) => {
                 (Self { status: Locked, ..self }, "locked")
@@ -302,8 +327,10 @@ impl DocumentBody for Coupon {
                 (Self { status: Revoked, revoke_reason: Some(reason), ..self }, "revoked")
             }
             (_, CouponAction::Reassign { order, ends_at }) => {
-                (Self { reward_for: Some(order), ends_at, ..self }, "reassigned")
+                (Self { reward_for: Some(order), unearned: false, ends_at, ..self }, "reassigned")
             }
+            (Available, CouponAction::Judge { is_earned: false }) => (Self { unearned: true, ..self }, "revoked"),
+            (_, CouponAction::Judge { is_earned }) => (Self { unearned: !is_earned, ..self }, "judged"),
             (Locked, CouponAction::Unlock) | (Redeemed, CouponAction::Cancel | CouponAction::Restore)
                 if self.provisional =>
             {

@@ -62,6 +62,7 @@ struct AftersalePatch {
     return_window: Omittable<Option<CaseSpan>>,
     support_daily_limit_minor: Omittable<Option<Ranged<i64, 0, AMOUNT_MINOR_MAX>>>,
     private_photos: Omittable<Option<bool>>,
+    shortfalls_held: Omittable<Option<bool>>,
 }
 
 #[derive(Deserialize, JsonSchema)]

@@ -8,6 +8,10 @@ use super::event_data::{OrderEditedData, OrderPlacedData, OrderStepData, with_pa
 const CREATED: &str = "order.order.created";
 const EDITED: &str = "order.order.edited";
 const RELEASED: &str = "order.order.released";
+/// A reason of a hold began or ended, and the order keeps its status.
+const HOLDS_CHANGED: &str = "order.order.holds_changed";
+/// A shortfall was found, changed or accepted, and the order keeps its status.
+const SHORTFALLS_CHANGED: &str = "order.order.shortfalls_changed";
 const ADDRESS_CHANGED: &str = "order.order.address_changed";
 /// Follows the edit of an order with cash on delivery.
 const RECONFIRMED: &str = "order.order.reconfirmed";
@@ -46,6 +50,8 @@ pub fn order_event_types() -> impl Iterator<Item = &'static str> {
         EXTENDED,
         RECONFIRMED,
         RELEASED,
+        HOLDS_CHANGED,
+        SHORTFALLS_CHANGED,
         ADDRESS_CHANGED,
         NOTED,
         TAGGED,
@@ -122,6 +128,8 @@ pub fn order_event_type(event: &OrderEvent) -> &'static str {
             Some(Part::InTransit(_)) => PAYMENT_IN_TRANSIT,
             Some(Part::RevivalEnded) => REVIVAL_ENDED,
             Some(Part::TaxCorrection(_)) => TAX_CORRECTED,
+            Some(Part::Hold { .. }) => HOLDS_CHANGED,
+            Some(Part::Shortfall(_) | Part::Accepted { .. }) => SHORTFALLS_CHANGED,
             _ => NOTED,
         },
         OrderEvent::Stepped { from: OrderStatus::Cancelled, .. } => LATE_PAID,

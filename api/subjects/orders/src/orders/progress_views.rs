@@ -1,11 +1,13 @@
 //! The fields of an order that a plain order does not have, and those that only staff see.
 
+use std::collections::BTreeSet;
+
 use agora_api_base::response::{money::MoneyView, text::Text, time::Time};
 use agora_domain::{
     Money, Order, OrderStatus,
     address::Address,
     document::DocumentId,
-    order::{LineUnits, Part, PaymentMethod},
+    order::{HoldReason, LineUnits, Part, PaymentMethod},
     payments::{Payment, Refund, Reversal},
 };
 use schemars::JsonSchema;
@@ -228,6 +230,40 @@ pub struct StaffRemarksView<'a> {
     /// Hidden from buyers, and from keys for one account.
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     tags: &'a [String],
+    /// Why it is on hold, or will be once it is paid. `UNKNOWN` is a hold from before release 0.10. Hidden from
+    /// buyers, and from keys for one account.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    hold_reasons: Vec<HoldReasonView>,
+    /// The shortfalls that staff have accepted or caused. Hidden from buyers, and from keys for one account.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    accepted_shortfall: Option<MoneyView>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
+#[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
+enum HoldReasonView {
+    Shortfall,
+    Dispute,
+    Withdrawal,
+    Automation,
+    FirstOrder,
+    Staff,
+    Unknown,
+}
+
+fn hold_reasons(order: &Order) -> Vec<HoldReasonView> {
+    let open = if order.status().holds_stock() { order.hold_reasons() } else { Vec::new() };
+    let shown = open.into_iter().map(|reason| match reason {
+        HoldReason::Shortfall(_) => HoldReasonView::Shortfall,
+        HoldReason::Dispute => HoldReasonView::Dispute,
+        HoldReason::Withdrawal => HoldReasonView::Withdrawal,
+        HoldReason::Automation(_) => HoldReasonView::Automation,
+        HoldReason::FirstOrder => HoldReasonView::FirstOrder,
+        HoldReason::Staff => HoldReasonView::Staff,
+        HoldReason::Unrecorded => HoldReasonView::Unknown,
+    });
+    Vec::from_iter(shown.collect::<BTreeSet<_>>())
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -247,6 +283,12 @@ impl<'a> From<&'a Order> for StaffRemarksView<'a> {
             }
             _ => None,
         });
-        Self { staff_notes: notes.collect(), tags: order.tags() }
+        let accepted = Money::new(order.accepted_minor(), order.total.currency);
+        Self {
+            staff_notes: notes.collect(),
+            tags: order.tags(),
+            hold_reasons: hold_reasons(order),
+            accepted_shortfall: (accepted.minor > 0).then(|| accepted.into()),
+        }
     }
 }

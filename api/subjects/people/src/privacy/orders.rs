@@ -95,6 +95,9 @@ fn redact_step<'a>(note: &mut String, parts: impl Iterator<Item = &'a mut Part>)
             | Part::Unsold(..)
             | Part::GiftCardLines(_)
             | Part::PaidByCard(_)
+            | Part::Hold { .. }
+            | Part::Shortfall(_)
+            | Part::Accepted { .. }
             | Part::TaxCorrection(_)
             | Part::DeliveryDays(_)
             | Part::Rates(_)
