@@ -1,5 +1,6 @@
 //! Automations. `webhooks.rs` has their calls, and `cluster-tests/tests/suite` a restore and a killed leader.
 
+mod rewards;
 
 use agora_api_base::response::{schema::merge, time::Time};
 use agora_api_people::privacy::erase_due;

@@ -1,5 +1,6 @@
 //! Promise: a gift card pays its balance once, only with its code, and is worth what was paid for it.
 
+mod disputes;
 mod fees;
 mod mails;
 mod mixed_orders;

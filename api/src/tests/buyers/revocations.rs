@@ -1,5 +1,7 @@
 //! Consumers withdraw from orders, and get the terms of their contract with its confirmation.
 
+mod shortfalls;
+
 use agora_api_base::response::schema::merge;
 use agora_domain::time::{DAY_MS, HOUR_MS, Timestamp};
 use agora_raft::Clock;
