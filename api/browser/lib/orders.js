@@ -69,6 +69,6 @@ export const ORDER_EVENTS = `created confirmed deposit_paid balance_due paid pay
   completed closed refunding cancelled edited address_changed noted tagged paying late_paid attempts_changed
   partially_refunded refunded refunds_changed partially_shipped parcel_delivered aftersales_changed reallocated reduced
   postponed deposit_kept reversals_changed payment_in_transit revival_ended reconfirmed extended tax_corrected
-  fields_changed`
+  fields_changed holds_changed shortfalls_changed`
   .split(/\s+/)
   .map(name => `order.order.${name}`);

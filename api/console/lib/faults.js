@@ -114,6 +114,8 @@ export function rejection({ code, details = {} }) {
       max: money(details.max),
     });
   if (details.reason === 'EMAIL_TAKEN') return t('Another customer has this e-mail address');
+  if (details.reason === 'SHORTFALL_OPEN')
+    return t('You may lose money on this order. On its page, let the buyer keep the benefit, or cancel the rest.');
   if (details.reason === 'NOTHING_TO_SHIP')
     return t('Nothing can be shipped now. The items have been shipped, or wait for a refund or an after-sales decision.');
   if (code === 'INVALID_TRANSITION' && details.reason === 'NO_ADDRESS')

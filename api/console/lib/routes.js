@@ -6,6 +6,7 @@ export const pages = [
   ['/start', () => import('../pages/start.js')],
   ['/orders', () => import('../pages/orders.js')],
   ['/orders/new', () => import('../pages/new-order.js')],
+  ['/orders/shortfalls', () => import('../pages/shortfalls.js')],
   ['/orders/past', () => import('../pages/past-orders.js')],
   ['/orders/past/:id', () => import('../pages/past-order.js')],
   ['/orders/:no', () => import('../pages/order.js')],

@@ -27,6 +27,7 @@ const suspicions = ({ flags = [] }) =>
           OWN_ADDRESS: t('The order goes to an address of the agent.'),
           OWN_EMAIL: t('The buyer uses the agent’s mailbox.'),
           OWN_PAYER: t('The order was paid from the agent’s WeChat account.'),
+          DISPUTED_CARD: t('The order was paid with a gift card whose money is disputed or lost.'),
         })[flag],
     )
     .join(' ');
@@ -69,7 +70,11 @@ function NextStep({ of: commission }) {
     return html`
       <${Banner}
         tone="warn"
-        text=${t('This may be the agent’s own purchase. It is not released until you accept it.')}
+        text=${
+          commission.flags?.every(flag => flag === 'DISPUTED_CARD')
+            ? t('It is not released until you accept it.')
+            : t('This may be the agent’s own purchase. It is not released until you accept it.')
+        }
         detail=${suspicions(commission)}
       />
     `;

@@ -22,6 +22,7 @@ import { Text } from '../../browser/components/fields.js';
 import { Card, Page, Pairs, UnloadedCard } from '../components/page.js';
 import { Underpriced } from '../components/underpriced.js';
 import { ReversalNotices, TestNotice } from '../components/reversals.js';
+import { AffectedOrders } from '../components/shortfalls.js';
 import { Loading } from '../components/state.js';
 import { CommissionList } from './agents/commission-list.js';
 import { RunsCard } from './automations/runs.js';
@@ -33,6 +34,7 @@ import { Consent } from './order/consent.js';
 import { AddItems, EditOrder, isEditable, isExtendable } from './order/edit.js';
 import { Cases, Parcels, ReplacementNotice, RevocationNotice } from './order/fulfilment.js';
 import { Deadlines, History, Progress } from './order/history.js';
+import { HoldNotices } from './order/holds.js';
 import { OrderFields } from './order/own-fields.js';
 import { hasPayLink, PayLink } from './order/pay-link.js';
 import { Invoices } from './order/invoices.js';
@@ -144,6 +146,7 @@ function Present({ no }) {
       <${AdditionNotices} order=${order} />
       <${TestNotice} of=${order} />
       <${ReversalNotices} orderNo=${order.reversal_ids && order.order_no} />
+      <${HoldNotices} order=${order} />
       <${Progress} order=${order} needsNoParcel=${needsNoParcel} />
       <div class="beside">
         <div class="stack">
@@ -156,6 +159,7 @@ function Present({ no }) {
           <${Parcels} order=${order} needsNoParcel=${needsNoParcel} />
           <${RunsCard} title=${t('Automations')} query=${{ order_no: order.order_no }} />
           <${Cases} order=${order} />
+          <${AffectedOrders} orderNo=${order.order_no} />
           <${Payment} order=${order} />
           <${VatCheck} key=${order.order_no} order=${order} />
           <${Invoices} order=${order} />
@@ -288,6 +292,13 @@ const Lines = ({ order, onEdit }) => html`
     <div class="card-part sums">
       <div class="stack" data-gap="s">
         <${Applied} of=${order} />
+        ${order.accepted_shortfall && html`
+          <p class="small dim">
+            ${t('The buyer keeps {amount} in benefits that the order no longer earns.', {
+              amount: money(order.accepted_shortfall),
+            })}
+          </p>
+        `}
       </div>
       <${Totals} of=${order} label=${t('Total')} />
     </div>

@@ -13,6 +13,7 @@ import { Text } from '../../browser/components/fields.js';
 import { Card, Page, Pairs, UnloadedPage } from '../components/page.js';
 import { copyable, methodName, pageOfDocument, Principal, RecordCard, useOfOrder } from '../components/payments.js';
 import { OwedNotices, reversalAdvice, reversalTitle } from '../components/reversals.js';
+import { AffectedOrders } from '../components/shortfalls.js';
 import { Banner } from '../components/state.js';
 import { OrderBadge, useNeedsNoParcel } from './order/status.js';
 
@@ -77,6 +78,7 @@ export default function ReversalPage({ id }) {
           <a href=${href(`/customers/${order.user_id}`)}>${t('Wallet')}</a>
         `}
       <//>
+      <${AffectedOrders} orderNo=${reversal.order_no} />
       <div class="beside">
         <${Card} title=${t('Details')}>
           <${Pairs}

@@ -43,6 +43,10 @@ const CHOICES = {
     SURPLUS: t('Surplus payment'),
     EXTERNAL: t('Refund at the provider'),
     CHARGEBACK: t('Dispute lost'),
+    PRICE: t('Discount no longer earned'),
+    REWARD: t('Reward no longer earned'),
+    GIFT_CARD: t('Disputed gift card'),
+    NOT_NEW: t('No longer a new customer'),
   }),
   channel: () => column(payoutChannels(), 0),
   channels: () => column(payoutChannels(), 0),
@@ -69,6 +73,7 @@ const CHOICES = {
     LEVEL_LOST: t('Level no longer earned'),
     COMMISSION_PAID_OUT: t('Commission already withdrawn'),
     LOST_GOODS: t('Goods that did not come back'),
+    DISPUTED_CARD: t('Disputed gift card'),
   }),
   fulfilment_status: () => ({
     UNFULFILLED: t('Not shipped'),

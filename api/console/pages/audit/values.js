@@ -70,6 +70,7 @@ function statusName(status, aggregate) {
   // In other languages, the word for an active product means that it is on sale.
   if (status === 'ACTIVE' && !['product', 'reservation'].includes(aggregate)) return t('Enabled');
   if (aggregate === 'keyring') return keyStatuses()[status];
+  if (aggregate === 'shortfall') return { OPEN: t('To review'), ACCEPTED: t('Accepted'), ENDED: t('Ended') }[status];
   if (status === 'PAUSED') return t('Paused');
   const own = {
     agent: agentStatuses,

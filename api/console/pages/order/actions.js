@@ -25,6 +25,7 @@ import { CorrectionDialog } from './own-fields.js';
 import { hasPayLink, OrderLink, PayLink } from './pay-link.js';
 import { amountDue } from './payment.js';
 import { RefundDialog, restOf } from './refund.js';
+import { isReducible, RemoveItems } from './remove.js';
 import { RevocationDialog } from './revocation.js';
 import { ShipDialog } from './ship.js';
 import { PersonalisedHint } from './personalised.js';
@@ -211,7 +212,7 @@ function actions(order, onShipped, needsNoParcel, methods) {
     },
     {
       path: 'release',
-      when: status === 'ON_HOLD',
+      when: status === 'ON_HOLD' && !order.hold_reasons?.includes('SHORTFALL'),
       main: true,
       icon: 'play',
       label: t('Release hold'),
@@ -362,6 +363,31 @@ function actions(order, onShipped, needsNoParcel, methods) {
       `,
     },
   ];
+}
+
+/** Returns the first possible step by which an order's unshipped goods stay in the shop. @param {Order} order @returns {Action[]} */
+export function waysToDropRest(order) {
+  /** @type {Action[]} */
+  const ways = [
+    ...actions(order, () => {}, false, []).filter(one => one.path === 'cancel'),
+    {
+      path: 'remove',
+      when: isReducible(order),
+      icon: 'minus',
+      label: t('Remove items'),
+      dialog: onClose => html`<${RemoveItems} order=${order} onClose=${onClose} />`,
+    },
+    {
+      path: 'refund',
+      when: hasMoneyToRefund(order) && restOf(order),
+      needs: 'refunds:write',
+      icon: 'undo-2',
+      label: t('Refund the rest'),
+      dialog: onClose => html`<${RefundDialog} order=${order} onClose=${onClose} />`,
+    },
+  ];
+  const first = ways.find(one => one.when);
+  return first ? [{ ...first, plain: true }] : [];
 }
 
 /** @param {{ order: Order, needsNoParcel: boolean }} props */

@@ -12,7 +12,8 @@ import { Time } from '../../../browser/components/basic.js';
 import { useWrite } from '../../components/edit.js';
 import { Text } from '../../../browser/components/fields.js';
 import { Card, Pairs, Steps } from '../../components/page.js';
-import { useOfOrder } from '../../components/payments.js';
+import { Principal, useOfOrder } from '../../components/payments.js';
+import { useShortfalls } from '../../components/shortfalls.js';
 import { Reason } from '../../components/state.js';
 import { Timeline } from '../../../browser/components/timeline.js';
 
@@ -136,6 +137,19 @@ function useDisputes({ reversal_ids, order_no, history }) {
   ];
 }
 
+/** Returns the shortfalls that are no longer open as entries of an order's timeline. @param {Order} order */
+const useSettledShortfalls = ({ order_no }) =>
+  useShortfalls({ order_no })
+    .filter(one => one.status !== 'OPEN')
+    .map(({ review, amount, updated_at }) => ({
+      what: review ? t('Loss accepted') : t('Possible loss no longer applies'),
+      detail: amount?.amount ? money(amount) : undefined,
+      icon: 'check',
+      by: review && html`<${Principal} id=${review.by} />`,
+      at: updated_at,
+      quote: review?.note,
+    }));
+
 /** @param {Order['history'][number]} entry */
 const isRefundStep = ({ status, change }) => (change ? change === 'REFUND' : ['REFUNDING', 'REFUNDED'].includes(status));
 
@@ -152,13 +166,14 @@ export function History({ order, needsNoParcel }) {
   }));
   const until = order.as_of_time ? Date.parse(order.as_of_time) : Infinity;
   const disputes = useDisputes(order).filter(one => Date.parse(one.at) <= until);
+  const settled = useSettledShortfalls(order).filter(one => Date.parse(one.at) <= until);
   // The order books a lost dispute as a refund, which nobody has made.
   const steps = order.history.flatMap((one, at) =>
     isRefundStep(one) && disputes.some(dispute => dispute.isLoss && dispute.at === one.time)
       ? []
       : described(one, at, order, needsNoParcel),
   );
-  const entries = [...disputes, ...steps, ...notes].sort((a, b) => Date.parse(a.at) - Date.parse(b.at));
+  const entries = [...disputes, ...settled, ...steps, ...notes].sort((a, b) => Date.parse(a.at) - Date.parse(b.at));
   /** @param {Event} event */
   const add = event => {
     event.preventDefault();

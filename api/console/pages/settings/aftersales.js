@@ -56,6 +56,12 @@ function Form({ values, input, set }) {
           value=${values.auto_approve_shipped === false}
           onInput=${(/** @type {boolean} */ on) => set({ auto_approve_shipped: !on })}
         />
+        ${input('shortfalls_held', t('Orders wait if a benefit is no longer earned'), {
+          box: true,
+          help: t(
+            'Such as a quantity price after a partial withdrawal, the reward for a cancelled order, or a disputed gift card. You decide whether the buyer keeps it.',
+          ),
+        })}
       <//>
       <${Card}
         title=${t('Flag for review')}

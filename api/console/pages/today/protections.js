@@ -52,6 +52,7 @@ const labels = () => ({
   unpaid_restocks_max_bps: t('Limit on agents’ unpaid restocks'),
   support_daily_limit_minor: t('Daily limit for support'),
   private_photos: t('Buyers’ photos are private'),
+  shortfalls_held: t('Orders wait if a benefit is no longer earned'),
   sms_abuse_limited: t('Limit the SMS that strangers can cause'),
 });
 

@@ -412,6 +412,12 @@ export function Tasks({ of }) {
       icon: 'credit-card',
     },
     {
+      count: of.shortfalls_open,
+      label: t('possible loss to decide|possible losses to decide', { n: of.shortfalls_open }),
+      to: href('/orders/shortfalls'),
+      icon: 'triangle-alert',
+    },
+    {
       count: of.underpriced,
       label: t('very low price to check before shipping|very low prices to check before shipping', { n: of.underpriced }),
       to: href(`/orders/${of.underpriced_orders?.[0].order_no}`),
