@@ -187,6 +187,7 @@ async fn create_today(
     parcels::ship_and_return(client, customers, &plentiful).await?;
     parcels::correct_order(client, customers, &plentiful).await?;
     parcels::add_to_order(client, customers, &plentiful).await?;
+    parcels::withdraw_unit(client, customers, &plentiful).await?;
     automations::create(client, customers, &plentiful).await?;
     // Created last, so that the orders above leave their units to visitors.
     rules::create_flash_sale(client, skus).await?;

@@ -80,6 +80,22 @@ pub async fn add_to_order(client: &Client, customers: &[String], goods: &[&str])
     take_steps(client, "demo-addition", &addition, 0, &["pay"]).await
 }
 
+/// Leaves an open shortfall: five units of `goods[0]` earn the discount from ¥500, and four do not.
+pub async fn withdraw_unit(client: &Client, customers: &[String], goods: &[&str]) -> anyhow::Result<()> {
+    let items = json!([{"sku_id": goods[0], "quantity": 5}]);
+    let order = json!({"user_id": customers[11], "items": items, "address": address(11)});
+    let id = client.post("/api/v2/orders", "demo-shortfall", &order).await?.id()?;
+    take_steps(client, "demo-shortfall", &id, 0, &["pay"]).await?;
+
+    // The demo declines all protections, so this one is on only for the withdrawal.
+    let settings = "/api/v2/config/aftersales";
+    let unit = json!({"lines": [{"line_id": 1, "quantity": 1}]});
+    client.patch(settings, "demo-shortfall-on", "*", &json!({"shortfalls_held": true})).await?.success()?;
+    client.post(&format!("/api/v2/orders/{id}/revoke"), "demo-shortfall-revoke", &unit).await?;
+    client.patch(settings, "demo-shortfall-off", "*", &json!({"shortfalls_held": false})).await?.success()?;
+    Ok(())
+}
+
 /// Ships a parcel, and adds the first `events` of its route.
 async fn ship(client: &Client, key: &str, parcel: &Value, events: usize) -> anyhow::Result<()> {
     let id = client.post("/api/v2/shipments", &format!("{key}-ship"), parcel).await?.id()?;
