@@ -360,6 +360,7 @@ impl Bench {
         let got = Got { status: parts.status.as_u16(), headers: parts.headers, body };
         self.check(ask, &got);
         self.check_new_events();
+        self.check_write(ask, &got);
         got
     }
 

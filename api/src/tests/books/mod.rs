@@ -2,6 +2,7 @@
 
 mod damaged_rows;
 mod lives;
+mod routes;
 
 use std::time::Duration;
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use agora_domain::{OrderStatus, SkuId, Uid, invoices::Invoice, order::Part};
+use agora_domain::{OrderStatus, SkuId, Uid, books::BooksResult, invoices::Invoice, order::Part};
 use agora_facts::{FactDeriver, FactSeries, FactSums};
 
 use super::*;
@@ -73,7 +73,8 @@ fn assert_fee_has_taxed_parts(order: &Order) {
     let charged = Vec::from_iter(fee.map(|one| (one.tax_rate_ppm, one.share.amount_minor, one.share.tax_minor)));
     let latest = order.parts.iter().rfind(|(_, part)| matches!(part, Part::Bill(_) | Part::FeeParts(_)));
     let Some((_, Part::FeeParts(parts))) = latest else {
-        assert!(charged.len() < 2, "the fee is divided without the parts that were taxed");
+        let is_free = charged.iter().all(|one| (one.1, one.2) == (0, 0));
+        assert!(is_free || charged.len() < 2, "the fee is divided without the parts that were taxed");
         return;
     };
 
@@ -106,7 +107,7 @@ fn assert_growth_has_rate(order: &Order, points_per_yuan: i64) {
 
 impl RandomShop {
     /// woocommerce/woocommerce#61924: an order that ended unpaid was reported as a refund.
-    pub(super) fn check_laws(&self, life: &Life, reported: &mut ReportedSales) {
+    pub(super) fn check_laws(&self, lives: &[Life], reported: &mut ReportedSales) {
         let view = self.rows();
         let is_unchanged = view.feed(reported.index, 1).unwrap().is_empty()
             && view.postings(reported.index..=view.index()).next().is_none();
@@ -121,9 +122,14 @@ impl RandomShop {
         let booked = accounts.map(|account| view.ledger_credit_minor(account, Currency::CNY).unwrap());
         assert_eq!([reported.all.net_sales(), reported.all.shipping, reported.all.tax].map(i128::from), booked);
 
-        let orders = self.orders(life.buyer);
+        lives.iter().for_each(|life| self.check_purchase(&view, life, reported, &checked));
+        assert_eq!(self.check_honest_prices(lives), Ok(()));
+    }
+
+    fn check_purchase(&self, view: &ReadView, life: &Life, reported: &ReportedSales, checked: &BooksResult) {
+        let orders = self.orders(life.first);
         for order in &orders {
-            reported.assert_invoiced(&view, order);
+            reported.assert_invoiced(view, order);
             let is_invoiced = view.document_ids::<Invoice>(Invoice::of_order(order.id), None, false).next().is_some();
             if is_invoiced && !order.is_paid() && order.payable().minor > 0 && !order.status().is_cancelled() {
                 assert!(json!(checked).to_string().contains(&order.id.to_string()), "an unpaid invoice is not listed");
@@ -132,6 +138,7 @@ impl RandomShop {
             assert_fee_has_taxed_parts(order);
             assert_gifts_have_own_rates(order);
             self.check_cards(order);
+            honest_prices::assert_shortfall_holds(view, order);
 
             let has_units = order.line_progress().iter().any(|line| line.unshipped > 0);
             assert!(has_units || !OrderStatus::TO_SHIP.contains(&order.status()), "{} is stuck", order.id);
@@ -139,6 +146,6 @@ impl RandomShop {
         let counted: i64 = orders.iter().filter_map(|order| reported.counts.get(&order.id.0)).sum();
         assert_eq!(counted, i64::from(orders[0].is_paid()), "a purchase counts as one order");
         assert_growth_has_rate(&orders[0], life.agreed_days);
-        self.check_rewards(life, &orders);
+        self.check_commissions(life, &orders);
     }
 }

@@ -1,6 +1,6 @@
 //! The countries of shops with a tax policy, the kinds of their buyers, and their electronic invoices.
 
-use agora_domain::{document::ListKey, invoices::Invoice};
+use agora_domain::invoices::Invoice;
 
 use super::*;
 use crate::tests::invoices::electronic::{address_in, checked_xml};
@@ -74,6 +74,14 @@ impl RandomShop {
             }
             _ => json!({"address": address}),
         }
+    }
+
+    pub(super) async fn correct_tax(&self, order: &Order) -> Option<Value> {
+        if self.below(4) == 0 {
+            return self.attempt("orders/correct-tax", json!({"order_nos": [order.id.number()]})).await;
+        }
+        let plan = self.read(&format!("orders/{}/tax-correction", order.id.number())).await;
+        self.act(order, "correct-tax", json!({"expected_difference_minor": plan["difference"]["amount"]})).await
     }
 
     /// Every document must have its XML.

@@ -5,8 +5,8 @@ use agora_domain::FULFILMENT_LEVEL;
 use super::*;
 use crate::tests::{provider_bench::pausable_world, reversals::upgrading::found_at_level};
 
-/// Returns the upgraded shop, and a buyer who has received a tea with a gift.
-pub(super) async fn upgraded_shop() -> (Bench, AccountId) {
+/// Returns the upgraded shop, and a shipped order of a tea with a gift, with its honest prices.
+pub(super) async fn upgraded_shop() -> (Bench, (Value, HonestPrices)) {
     let world = pausable_world();
     found_at_level(&world, FULFILMENT_LEVEL);
     let bench = Bench::in_world(ApiConfig::default(), world).await;
@@ -17,20 +17,21 @@ pub(super) async fn upgraded_shop() -> (Bench, AccountId) {
     let (gift, _) = rules::create(&bench, "/api/v2/promotions", gift).await;
 
     let buyer = bench.account(10_000).await;
-    let no = text(&bench.place(&buyer, &[(&tea, 1)]).await.expect(201)["order_no"]);
+    let prices = HonestPrices::quote(&bench, &order(&buyer, &[(&tea, 1)])).await;
+    let placed = bench.place(&buyer, &[(&tea, 1)]).await.expect(201);
+    let no = text(&placed["order_no"]);
     bench.write(post(&format!("/api/v2/orders/{no}/pay"), json!({"provider": "balance"}))).await.expect(200);
     bench.write(post(&format!("/api/v2/orders/{no}/ship"), json!({}))).await.expect(200);
     change(&bench, Method::PATCH, &gift, json!({"status": "PAUSED"})).await;
 
     bench.state.shop.cluster().finish_upgrade().await.unwrap();
-    (bench, AccountId::parse_prefixed(&buyer).unwrap())
+    (bench, (placed, prices))
 }
 
 impl RandomShop {
     /// Invoices the old order, which the shop could not do at its time.
-    pub(super) async fn resume(&self, buyer: AccountId) -> Life {
-        let order_no = self.orders(buyer)[0].id.number();
-        self.attempt("invoices", json!({"order_no": order_no})).await.unwrap();
-        Life { buyer, agent: self.agent.clone(), buyer_is_agent: false, agreed_days: 0 }
+    pub(super) async fn resume(&self, (placed, prices): (Value, HonestPrices)) -> Life {
+        self.attempt("invoices", json!({"order_no": placed["order_no"]})).await.unwrap();
+        Life { agreed_days: 0, ..self.life_of(&placed, prices) }
     }
 }

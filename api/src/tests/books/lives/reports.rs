@@ -4,7 +4,7 @@
 use agora_api_base::documents::own_writes::{accepted, write_once};
 use agora_domain::{
     Command, SkuId,
-    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    document::{DocumentOperation, DocumentRequest},
     invoices::{Invoice, InvoiceType},
 };
 use tokio::time::Instant;
@@ -12,10 +12,6 @@ use tokio::time::Instant;
 use super::{laws::ReportedSales, *};
 
 const ALWAYS: &str = "from=2025-01-01&to=2054-01-01";
-
-fn minor(amount: &Value) -> i64 {
-    amount["amount"].as_i64().unwrap_or(0)
-}
 
 impl RandomShop {
     /// Waits in real time, because the thread of the facts does not follow the paused clock.
@@ -57,11 +53,12 @@ impl RandomShop {
     /// Adds a random amount to the revenue and to an order's invoices, as faulty flows would.
     pub(super) async fn misbook_and_undo(&self) {
         let buyer = self.bench.account(10_000).await;
-        let number = text(&self.bench.place(&buyer, &[(&self.teas[0], 1)]).await.expect(201)["order_no"]);
+        let placed = self.bench.place(&buyer, &[(&self.teas[0], 1)]).await.expect(201);
+        let number = text(&placed["order_no"]);
         self.attempt(&format!("orders/{number}/pay"), json!({"provider": "balance"})).await.unwrap();
         self.attempt(&format!("orders/{number}/ship"), json!({})).await.unwrap();
         sleep(Duration::from_secs(1)).await;
-        let order = self.orders(AccountId::parse_prefixed(&buyer).unwrap()).remove(0);
+        let order = self.orders(OrderId::parse_prefixed(&text(&placed["id"])).unwrap()).remove(0);
         let (_, issued) = self.rows().latest::<Invoice>(Invoice::of_order(order.id)).unwrap().unwrap();
 
         let stray_minor = self.pick(&[1, 99, 333]);
