@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Checks the connectors and the fake providers against code that others wrote: the Python libraries of WeChat Pay,
-# Alipay and Stripe, and localstripe, an imitation of Stripe. No real provider is contacted.
+# Alipay, Stripe and PayPal, and localstripe, an imitation of Stripe. No real provider is contacted.
 #
 #   cargo build --workspace --bins && actors/connectors/check-sdks.sh
 #

@@ -116,8 +116,9 @@ def start_node(test: unittest.TestCase, provider_url: str) -> tuple[str, str]:
         port, peer_port = (str(free.getsockname()[1]) for free in (one, other))
     plan = ["--nodes", "1", "--http-port", port, "--peer-port", peer_port, "--dir", str(file.parent)]
     subprocess.run([AGORA, "init", *plan], check=True, stdout=subprocess.DEVNULL)
-    config, count = re.subn(r"(?m)^((wechat|alipay|stripe)_url) = .*", rf'\1 = "{provider_url}"', file.read_text())
-    assert count == 3, "the node would call a real provider"
+    setting = r"(?m)^((wechat|alipay|stripe|paypal)_url) = .*"
+    config, count = re.subn(setting, rf'\1 = "{provider_url}"', file.read_text())
+    assert count == 4, "the node would call a real provider"
     file.write_text(config)
     node = test.enterContext(subprocess.Popen([AGORA, "start", "--config", file]))
     test.addCleanup(node.kill)
@@ -158,8 +159,9 @@ class Shop:
         until(lambda: self.call("GET", path)["status"] == status)
         return self.call("GET", path)
 
-    def start_payment(self, scene: str) -> Any:
-        order = self.call("POST", "/orders", user_id=self.customer, items=[{"sku_id": self.sku, "quantity": 1}])
+    def start_payment(self, scene: str, **order_fields: object) -> Any:
+        items = [{"sku_id": self.sku, "quantity": 1}]
+        order = self.call("POST", "/orders", user_id=self.customer, items=items, **order_fields)
         details = {"payer": {"openid": "oBUYER", "client_ip": "127.0.0.1"}, "return_url": f"{self.url}/?a=b+c&d=%26"}
         payment = self.call(
             "POST", "/payments", order_no=order["order_no"], provider=self.provider, scene=scene, **details
