@@ -37,6 +37,8 @@ async fn a_full_disk_refuses_new_work_settles_payments_and_resumes() {
     let order_no = text(&shop.send(place("early")).await.expect(201)["order_no"]);
     let file = shop.send(upload("early")).await.expect(201);
     let started = shop.send(import("early")).await.expect(202);
+    // No picture is deleted while an import runs.
+    assert_eq!(shop.ended(&started).await["counts"]["created"], 1);
 
     leave_free(&shop, &disk, 200, true).await;
     let cart = post("/api/v2/carts", json!({})).without("authorization");
@@ -65,7 +67,6 @@ async fn a_full_disk_refuses_new_work_settles_payments_and_resumes() {
     leave_free(&shop, &disk, 400, false).await;
     shop.send(place("late")).await.expect(201);
     assert_eq!(shop.stock(&sku).await, (5, 2, 3));
-    shop.until(&format!("/api/v2/imports/{}", text(&started["id"])), |import| import["counts"]["created"] == 1).await;
 }
 
 #[test]
