@@ -22,6 +22,8 @@ fn on_both(case: impl Fn(&dyn Disk)) {
 
     let dir = tempfile::tempdir().unwrap();
     let encrypted = FileDisk::new(dir.path(), options(0)).unwrap();
+    let place = |keyspace| crate::HashPlace { keyspace, prefix: Vec::new(), hash_bytes: 3 };
+    encrypted.keys().encrypt_hashes(vec![place(Keyspace::Entity), place(Keyspace::Index)]);
     encrypted.keys().protect(&[], crate::DiskCipher::AesGcm).unwrap();
     case(&encrypted);
 }

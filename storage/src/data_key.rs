@@ -1,20 +1,27 @@
 //! A key that encrypts a node's files, with AES-256-GCM or SM4-GCM.
 //!
 //! Nonces count up from a number that is drawn whenever the key is loaded. So none is stored, and
-//! neither a crash nor a copied directory repeats one.
+//! neither a crash nor a copied directory repeats one. Only the nonces of hashes in keys are derived.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use aes_gcm::{AeadInOut, AesGcm, KeyInit, aead::consts::U12};
 use ring::{
     aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey},
+    hmac::{self, HMAC_SHA256},
     rand::{SecureRandom, SystemRandom},
 };
 use serde::{Deserialize, Serialize};
 
-use crate::error::{Error, Result};
+use crate::{
+    codec,
+    error::{Error, Result},
+    hash_places::HashPlace,
+};
 
 const TAG_BYTES: usize = 16;
+/// Number of bytes that [`DataKey::encrypt`] adds.
+pub(crate) const SEAL_BYTES: usize = TAG_BYTES + NONCE_LEN;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum DiskCipher {
@@ -45,7 +52,11 @@ enum Gcm {
 /// In all methods, `place` says where the bytes belong. They cannot be decrypted for another place.
 pub struct DataKey {
     pub(crate) material: KeyMaterial,
+    /// The hashes that it encrypts in the keys of rows.
+    pub(crate) hash_places: Vec<HashPlace>,
     gcm: Gcm,
+    /// Derives the nonces of [`Self::encrypt_alike`].
+    nonce_key: hmac::Key,
     first_nonce: u128,
     uses: AtomicU64,
 }
@@ -76,7 +87,14 @@ impl DataKey {
                 Gcm::Sm4(Box::new(AesGcm::new_from_slice(&material.secret[..16]).expect("the key has 16 bytes")))
             }
         };
-        Self { material, gcm, first_nonce: u128::from_le_bytes(random()), uses: AtomicU64::new(0) }
+        let nonce_secret = hmac::sign(&hmac::Key::new(HMAC_SHA256, &material.secret), b"nonces");
+        let nonce_key = hmac::Key::new(HMAC_SHA256, nonce_secret.as_ref());
+        let first_nonce = u128::from_le_bytes(random());
+        Self { material, hash_places: Vec::new(), gcm, nonce_key, first_nonce, uses: AtomicU64::new(0) }
+    }
+
+    pub(crate) fn with_hash_places(self, hash_places: Vec<HashPlace>) -> Self {
+        Self { hash_places, ..self }
     }
 
     pub fn id(&self) -> u32 {
@@ -87,11 +105,16 @@ impl DataKey {
         self.material.cipher
     }
 
-    pub fn encrypt_in_place(&self, place: &[u8], bytes: &mut [u8]) -> Seal {
+    fn next_nonce(&self) -> [u8; NONCE_LEN] {
         let number = self.first_nonce.wrapping_add(self.uses.fetch_add(1, Ordering::Relaxed).into());
-        let mut nonce = [0; NONCE_LEN];
-        nonce.copy_from_slice(&number.to_le_bytes()[..NONCE_LEN]);
+        nonce_from(&number.to_le_bytes())
+    }
 
+    pub fn encrypt_in_place(&self, place: &[u8], bytes: &mut [u8]) -> Seal {
+        self.seal(self.next_nonce(), place, bytes)
+    }
+
+    fn seal(&self, nonce: [u8; NONCE_LEN], place: &[u8], bytes: &mut [u8]) -> Seal {
         let tag: Option<[u8; TAG_BYTES]> = match &self.gcm {
             Gcm::Aes(key) => key
                 .seal_in_place_separate_tag(Nonce::assume_unique_for_key(nonce), Aad::from(place), bytes)
@@ -115,11 +138,22 @@ impl DataKey {
 
     /// Appends `ciphertext ‖ tag ‖ nonce` to `out`.
     pub fn encrypt(&self, place: &[u8], plain: &[u8], out: &mut Vec<u8>) {
+        self.append(self.next_nonce(), place, plain, out);
+    }
+
+    /// Encrypts like [`Self::encrypt`], but gives the same result for the same input, whose keyed hash is
+    /// the nonce.
+    pub(crate) fn encrypt_alike(&self, place: &[u8], plain: &[u8], out: &mut Vec<u8>) {
+        let hash = hmac::sign(&self.nonce_key, &codec::encode(&(place, plain)));
+        self.append(nonce_from(hash.as_ref()), place, plain, out);
+    }
+
+    fn append(&self, nonce: [u8; NONCE_LEN], place: &[u8], plain: &[u8], out: &mut Vec<u8>) {
         let start = out.len();
-        out.reserve(plain.len() + TAG_BYTES + NONCE_LEN);
+        out.reserve(plain.len() + SEAL_BYTES);
         out.extend_from_slice(plain);
 
-        let seal = self.encrypt_in_place(place, &mut out[start..]);
+        let seal = self.seal(nonce, place, &mut out[start..]);
         out.extend_from_slice(&seal.tag);
         out.extend_from_slice(&seal.nonce);
     }
@@ -132,6 +166,10 @@ impl DataKey {
         self.decrypt_in_place(place, &mut bytes, Seal { nonce, tag })?;
         Ok(bytes)
     }
+}
+
+fn nonce_from(bytes: &[u8]) -> [u8; NONCE_LEN] {
+    *bytes.first_chunk().expect("counters and hashes are longer than a nonce")
 }
 
 fn altered() -> Error {

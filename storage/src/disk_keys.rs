@@ -17,6 +17,7 @@ use crate::{
     data_key::{DataKey, DiskCipher, KeyMaterial},
     dir_sync::replace_file,
     error::{Error, Result},
+    hash_places::HashPlace,
 };
 
 /// The name begins like the log's, so the file is moved with it.
@@ -57,6 +58,26 @@ struct LoadedKeys {
     file: KeyFile,
     /// The last one encrypts.
     keys: Vec<Arc<DataKey>>,
+    /// The places of the next key that is made.
+    hash_places: Vec<HashPlace>,
+}
+
+/// Returns the secrets, followed by each key's places if there are any: release 0.9 reads only the secrets.
+fn encode_keys(keys: &[Arc<DataKey>]) -> Vec<u8> {
+    let mut bytes = codec::encode(&Vec::from_iter(keys.iter().map(|key| key.material)));
+    if keys.iter().any(|key| !key.hash_places.is_empty()) {
+        codec::encode_into(&Vec::from_iter(keys.iter().map(|key| &key.hash_places)), &mut bytes);
+    }
+    bytes
+}
+
+fn decode_keys(bytes: &[u8]) -> Result<Vec<Arc<DataKey>>> {
+    let (secrets, rest) = codec::take::<Vec<KeyMaterial>>(bytes)?;
+    let places: Vec<Vec<HashPlace>> =
+        if rest.is_empty() { vec![Vec::new(); secrets.len()] } else { codec::decode(rest)? };
+
+    let keys = secrets.into_iter().zip(places).map(|(secret, places)| DataKey::new(secret).with_hash_places(places));
+    Ok(keys.map(Arc::new).collect())
 }
 
 /// Without any key, a node writes plain files. Clones share the keys.
@@ -93,26 +114,32 @@ impl DiskKeys {
             )));
         };
 
-        let keys = codec::decode::<Vec<KeyMaterial>>(&plain)?.into_iter().map(DataKey::new).map(Arc::new).collect();
-        *self.loaded.write() = LoadedKeys { file, keys };
+        let keys = decode_keys(&plain)?;
+        let hash_places = keys.last().map(|key| key.hash_places.clone()).unwrap_or_default();
+        *self.loaded.write() = LoadedKeys { file, keys, hash_places };
         Ok(())
+    }
+
+    /// Makes [`Self::protect`] choose a key that also encrypts these hashes in the keys of rows.
+    pub fn encrypt_hashes(&self, places: Vec<HashPlace>) {
+        self.loaded.write().hash_places = places;
     }
 
     /// Encrypts all further writes, and lets exactly these keys unlock the node. Without any, its files
     /// are unreadable when the process ends.
     ///
-    /// A removed key may be stolen, so it gets a new data key, as does another cipher.
+    /// A removed key may be stolen, so it gets a new data key, as do another cipher and other hashes.
     pub fn protect(&self, wrappers: &[WrappingKey], cipher: DiskCipher) -> Result<()> {
-        self.change(&|LoadedKeys { file, keys }| {
+        self.change(&|LoadedKeys { file, keys, hash_places }| {
             let keeps_wrappers = file.copies.iter().all(|copy| wrappers.iter().any(|key| key.id == copy.wrapper));
-            let keeps_cipher = keys.last().is_some_and(|key| key.cipher() == cipher);
-            if !keeps_wrappers || !keeps_cipher {
-                keys.push(Arc::new(DataKey::generate(cipher)));
+            let keeps_method = keys.last().is_some_and(|key| key.cipher() == cipher && key.hash_places == *hash_places);
+            if !keeps_wrappers || !keeps_method {
+                keys.push(Arc::new(DataKey::generate(cipher).with_hash_places(hash_places.clone())));
             } else if file.copies.len() == wrappers.len() {
                 return;
             }
 
-            let plain = codec::encode(&Vec::from_iter(keys.iter().map(|key| key.material)));
+            let plain = encode_keys(keys);
             file.copies.clear();
             for wrapper in wrappers {
                 let mut bytes = Vec::new();

@@ -34,6 +34,7 @@ mod shape;
 mod view;
 
 use std::{
+    borrow::Cow,
     collections::{BTreeMap, BTreeSet},
     path::{Path, PathBuf},
     sync::{
@@ -64,6 +65,7 @@ use crate::{
     dir_sync::sync_dir,
     disk_keys::DiskKeys,
     error::{Error, Result},
+    hash_places::stored_key,
     journal_cut,
     keyspaces::{Keyspace, Keyspaces},
     overlay::{Base, Run},
@@ -361,6 +363,10 @@ impl FjallRows {
         }
     }
 
+    fn stored_key<'a>(&self, keyspace: Keyspace, key: &'a [u8]) -> Cow<'a, [u8]> {
+        stored_key(self.data_key.as_deref(), keyspace, key)
+    }
+
     fn new_batch(&self, rows: usize) -> StoreBatch {
         let batch = OwnedWriteBatch::with_capacity(self.database.clone(), rows);
         StoreBatch::new(batch, self.data_key.clone()).durability(Some(PersistMode::Buffer))
@@ -423,14 +429,18 @@ impl FjallRows {
         for change in changes {
             let Some(handle) = handles.get(change.keyspace) else { continue };
             bytes += change.stored_key.len() + change.stored_value.map_or(0, <[u8]>::len);
+            let name = self.stored_key(change.keyspace, change.key());
+            let keeps_key = matches!(name, Cow::Borrowed(_));
             match change.stored_value {
                 // A short value replaces a short value, which is the usual case. The batch already
                 // has it in stored form.
-                Some(stored) if stored.len() <= STORED_BYTES_MAX && change.old_bytes < STORED_BYTES_MAX => {
+                Some(stored)
+                    if keeps_key && stored.len() <= STORED_BYTES_MAX && change.old_bytes < STORED_BYTES_MAX =>
+                {
                     out.insert(&handle.keyspace, change.stored_key, stored);
                 }
-                Some(stored) => put(&mut out, handle, change.key(), &stored[1..], change.old_bytes, key, value),
-                None => remove(&mut out, handle, change.key(), change.old_bytes, key),
+                Some(stored) => put(&mut out, handle, &name, &stored[1..], change.old_bytes, key, value),
+                None => remove(&mut out, handle, &name, change.old_bytes, key),
             }
         }
         let mut dropped = Vec::new();
@@ -500,6 +510,7 @@ impl FjallRows {
         if !handle.exists_at(self.version.load(Ordering::Acquire)) {
             return Ok(None);
         }
+        let key = &*self.stored_key(keyspace, key);
         let mut scratch = Vec::with_capacity(key.len() + 1);
         let stored = handle.keyspace.get(row_format::row_key(key, &mut scratch)).map_err(engine)?;
         let Some(stored) = stored else {
@@ -589,7 +600,7 @@ impl Rows for FjallRows {
         let Writer { key, value, .. } = &mut *writer;
         for (keyspace, name, bytes) in &rows {
             if let Some(handle) = handles.get(*keyspace) {
-                put(&mut out, handle, name, bytes, 0, key, value);
+                put(&mut out, handle, &self.stored_key(*keyspace, name), bytes, 0, key, value);
             }
         }
         self.commit_ingested(out, &mut writer, &handles)

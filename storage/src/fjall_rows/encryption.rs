@@ -1,7 +1,7 @@
 //! Encrypts values before they are written to fjall, which cannot encrypt its files.
 //!
-//! One store has one key, or none. Keys of rows stay plain, because fjall sorts them: they consist of
-//! ids, times and hashes. So do markers and empty rows, which are most of the indexes.
+//! One store has one key, or none. Keys of rows stay plain, because fjall sorts them, except for some
+//! [hashes](crate::hash_places). So do markers and empty rows, which are most of the indexes.
 //!
 //! fjall cannot compress encrypted values. A store that is filled as a whole therefore compresses each
 //! row first. A commit does not, because that would cost an order more than the encryption.

@@ -170,9 +170,10 @@ impl RowCopy<'_> {
         let Writer { key, value, .. } = &mut *writer;
         for row in rows {
             let handle = handles.get(row.place.0).expect("all buckets were created");
+            let name = self.store.stored_key(row.place.0, &row.place.1);
             match &row.value {
-                Some(bytes) => put(&mut out, handle, &row.place.1, bytes, row.old_bytes, key, value),
-                None => remove(&mut out, handle, &row.place.1, row.old_bytes, key),
+                Some(bytes) => put(&mut out, handle, &name, bytes, row.old_bytes, key, value),
+                None => remove(&mut out, handle, &name, row.old_bytes, key),
             }
         }
         self.store.commit_ingested(out, &mut writer, &handles)

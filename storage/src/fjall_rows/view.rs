@@ -19,6 +19,7 @@ use super::{Dir, FjallRows, damage::Damage, encryption::decrypted, engine, read_
 use crate::{
     data_key::DataKey,
     error::Result,
+    hash_places::{KeyCipher, KeyRange, RowScan, stored_key},
     keyspaces::Keyspace,
     mem_rows::{owned, range_is_empty},
     row_format::{self, CONTINUATION, ROW, StoredHead},
@@ -28,12 +29,11 @@ use crate::{
 /// The snapshot of a view, until the next view is taken.
 pub(super) type SnapshotLease = RwLock<Option<Snapshot>>;
 
-type StoredRange = (Bound<Vec<u8>>, Bound<Vec<u8>>);
 type StoredRows = Box<dyn DoubleEndedIterator<Item = lsm_tree::Result<InternalValue>>>;
 
 struct PinnedKeyspace {
     /// Owns the state, whose type lsm-tree does not export.
-    scan: Box<dyn Fn(StoredRange) -> StoredRows + Send + Sync>,
+    scan: Box<dyn Fn(KeyRange) -> StoredRows + Send + Sync>,
     /// Keeps the directory of a dropped bucket, and so must be dropped after the files.
     keyspace: fjall::Keyspace,
 }
@@ -42,7 +42,7 @@ impl PinnedKeyspace {
     fn new(keyspace: &fjall::Keyspace, snapshot: &Snapshot) -> Self {
         let seqno = snapshot.seqno();
         let state = keyspace.tree.get_version_history_lock().get_version_for_snapshot(seqno);
-        let scan = move |range: StoredRange| -> StoredRows {
+        let scan = move |range: KeyRange| -> StoredRows {
             Box::new(Tree::create_internal_range(state.clone(), &range, seqno, None))
         };
         Self { scan: Box::new(scan), keyspace: keyspace.clone() }
@@ -104,25 +104,12 @@ impl FjallView {
             whole_value(self.data_key.as_deref(), &stored.key.user_key, &stored.value, |key| self.stored(pinned, key))?;
         Ok((key, value))
     }
-}
 
-impl RowView for FjallView {
-    fn get(&self, keyspace: Keyspace, key: &[u8]) -> Result<Option<Vec<u8>>> {
-        let Some(pinned) = self.keyspaces.get(&keyspace) else { return Ok(None) };
-        read_row(self.data_key.as_deref(), key, |key| self.stored(pinned, key)).map_err(|error| self.damage.note(error))
-    }
-
-    fn scan<'a>(
-        &'a self,
-        keyspace: Keyspace,
-        from: Bound<&[u8]>,
-        to: Bound<&[u8]>,
-        reverse: bool,
-    ) -> Box<dyn Iterator<Item = Result<Row>> + 'a> {
-        let Some(pinned) = self.keyspaces.get(&keyspace).filter(|_| !range_is_empty(&owned(from), &owned(to))) else {
+    fn scan_stored(&self, keyspace: Keyspace, (from, to): KeyRange, reverse: bool) -> RowScan<'_> {
+        let Some(pinned) = self.keyspaces.get(&keyspace).filter(|_| !range_is_empty(&from, &to)) else {
             return Box::new(std::iter::empty());
         };
-        let with_prefix = |key: &[u8]| row_format::row_key(key, &mut Vec::new()).to_vec();
+        let with_prefix = |key: Vec<u8>| row_format::row_key(&key, &mut Vec::new()).to_vec();
         let range = (
             match from {
                 Bound::Unbounded => Bound::Included(vec![ROW]),
@@ -135,6 +122,30 @@ impl RowView for FjallView {
         );
         let rows = (pinned.scan)(range).map(|stored| self.row(pinned, stored).map_err(|error| self.damage.note(error)));
         if reverse { Box::new(rows.rev()) } else { Box::new(rows) }
+    }
+}
+
+impl RowView for FjallView {
+    fn get(&self, keyspace: Keyspace, key: &[u8]) -> Result<Option<Vec<u8>>> {
+        let Some(pinned) = self.keyspaces.get(&keyspace) else { return Ok(None) };
+        let data_key = self.data_key.as_deref();
+        let key = stored_key(data_key, keyspace, key);
+        read_row(data_key, &key, |key| self.stored(pinned, key)).map_err(|error| self.damage.note(error))
+    }
+
+    fn scan<'a>(
+        &'a self,
+        keyspace: Keyspace,
+        from: Bound<&[u8]>,
+        to: Bound<&[u8]>,
+        reverse: bool,
+    ) -> Box<dyn Iterator<Item = Result<Row>> + 'a> {
+        let read = move |range: KeyRange| self.scan_stored(keyspace, range, reverse);
+        let range = (owned(from), owned(to));
+        match KeyCipher::of(self.data_key.as_deref(), keyspace) {
+            Some(cipher) => cipher.scan(range, reverse, read),
+            None => read(range),
+        }
     }
 
     fn applied(&self) -> u64 {

@@ -9,8 +9,8 @@ use std::{
 };
 
 use agora_storage::{
-    Batch, Disk, DiskCipher, Error, Expect, FileDisk, Keyspace, LogOp, LogStore, MemRows, NewIdentity, Opened, Result,
-    RowOptions, Rows, WrappingKey, open, scrub::scrub, twin::copy_dir,
+    Batch, Disk, DiskCipher, Error, Expect, FileDisk, HashPlace, Keyspace, LogOp, LogStore, MemRows, NewIdentity,
+    Opened, Result, RowOptions, Rows, WrappingKey, open, scrub::scrub, twin::copy_dir,
 };
 
 const NAME: &[u8] = b"Quixotula";
@@ -100,6 +100,39 @@ fn a_plain_node_is_encrypted_and_restarts_after_each_step() {
         assert_eq!(files_with_name(dir.path()), 0);
         assert_eq!(node().read().unwrap(), NAME);
     }
+}
+
+/// ArcadeData/arcadedb#4137: a lookup by hash found nothing once the data was encrypted. rails/rails#52872,
+/// paragonie/ciphersweet#84, ankane/blind_index#36: the key of such lookups could not be changed.
+#[test]
+fn the_hashes_in_an_encrypted_nodes_keys_leave_its_files_with_a_rewrite() {
+    let dir = tempfile::tempdir().unwrap();
+    let node = || Node::open(dir.path(), 1).unwrap();
+    let key = [b"claim:", NAME].concat();
+    let long_value = vec![7; 5_000];
+    node().protect(&[1], DiskCipher::AesGcm);
+    let earlier = node();
+    earlier.write(b"first");
+    earlier.rewrite();
+    earlier.log.write(vec![LogOp::Append { first: 2, entries: vec![b"second".as_slice().into()] }]).unwrap();
+    let mut batch = Batch::new(2);
+    batch.insert(Keyspace::Entity, &key, &long_value);
+    earlier.rows.commit(batch).unwrap();
+    earlier.rows.sync().unwrap();
+    assert_eq!(files_with_name(dir.path()), 1);
+
+    let place = HashPlace { keyspace: Keyspace::Entity, prefix: b"claim".to_vec(), hash_bytes: 1 + NAME.len() };
+    earlier.disk.keys().encrypt_hashes(vec![place]);
+    earlier.protect(&[1], DiskCipher::AesGcm);
+    assert_ne!(earlier.rows.key_id(), earlier.disk.keys().current_id());
+    drop(earlier);
+    node().rewrite();
+    assert_eq!(files_with_name(dir.path()), 0);
+
+    node().protect(&[2, 1], DiskCipher::Sm4Gcm);
+    node().rewrite();
+    assert_eq!(files_with_name(dir.path()), 0);
+    assert_eq!(node().rows.get(Keyspace::Entity, &key).unwrap(), Some(long_value));
 }
 
 /// weaviate/weaviate#1814, scylladb/scylladb#8374, spacejam/sled#1512: removed values stayed in files.
