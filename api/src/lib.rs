@@ -58,7 +58,7 @@ pub use agora_api_cluster::roster::await_removal;
 pub use agora_api_cluster::shared_settings::{self, SharedChanges, SharedValues};
 pub use agora_api_cluster::standby::watch_promotion;
 pub use agora_api_cluster::telemetry;
-pub use agora_api_cluster::{DiskPolicy, set_disk_policy, set_exposed_keys, start_disk_rewrites};
+pub use agora_api_cluster::{DiskPolicy, guessable_hashes, set_disk_policy, set_exposed_keys, start_disk_rewrites};
 pub use agora_api_cluster::{probe, reachability::public_origin};
 pub use agora_api_people::{
     new_shop::{first_owner_token, prepare_new_shop},

@@ -1,5 +1,5 @@
 //! Promise: a shop encrypts its files while it sells, and loses nothing if its nodes are killed meanwhile.
-//! Then no file has a buyer's contact data, and staff still find it. Erased data leaves all files.
+//! Then no file has a buyer's contact data or its hash, and staff still find it. Erased data leaves all files.
 
 use std::{
     collections::BTreeSet,
@@ -17,6 +17,11 @@ use agora_cluster_tests::{
     settings::scaled,
     shop::{act, create_account, fund, order_body, stock, stocked_sku, text},
     turn::Turn,
+};
+use agora_domain::{
+    buyers::{Customer, Registration},
+    claim::claim_id,
+    document::DocumentBody,
 };
 use http::Method;
 use serde_json::{Value, json};
@@ -40,9 +45,20 @@ fn files_with_words(path: &Path) -> BTreeSet<PathBuf> {
     files_with(path, &[WORDS.as_slice(), &[JPEG_MARK]].concat())
 }
 
+/// Returns the files by which a thief can confirm that the first buyer is a customer.
+fn files_with_hash(path: &Path) -> BTreeSet<PathBuf> {
+    let code = Registration::Registered.code(&format!("{}1@example.com", WORDS[1]));
+    let hash = claim_id(&Customer::KIND.code_realm(), &code).0.0.to_be_bytes();
+    files_where(path, &|bytes| memchr::memmem::find(bytes, &hash[8..]).is_some())
+}
+
 pub fn files_with(path: &Path, words: &[&str]) -> BTreeSet<PathBuf> {
+    files_where(path, &|bytes| words.iter().any(|word| memchr::memmem::find(bytes, word.as_bytes()).is_some()))
+}
+
+fn files_where(path: &Path, is_wanted: &dyn Fn(&[u8]) -> bool) -> BTreeSet<PathBuf> {
     if let Ok(entries) = fs::read_dir(path) {
-        return entries.flatten().flat_map(|entry| files_with(&entry.path(), words)).collect();
+        return entries.flatten().flat_map(|entry| files_where(&entry.path(), is_wanted)).collect();
     }
 
     let Ok(file) = fs::File::open(path) else { return BTreeSet::new() };
@@ -50,8 +66,7 @@ pub fn files_with(path: &Path, words: &[&str]) -> BTreeSet<PathBuf> {
     let mut bytes = Vec::new();
     file.take(if is_journal { scaled(JOURNAL_BYTES, u64::MAX) } else { u64::MAX }).read_to_end(&mut bytes).unwrap();
 
-    let content = String::from_utf8_lossy(&bytes);
-    words.iter().filter(|word| content.contains(**word)).map(|_| path.to_owned()).collect()
+    is_wanted(&bytes).then(|| path.to_owned()).into_iter().collect()
 }
 
 /// Returns a customer with a cancelled order.
@@ -106,6 +121,7 @@ async fn assert_encrypted(cluster: &Cluster, account: &str) {
 
     assert_found(cluster, account).await;
     assert_eq!(files_with_words(cluster.root()), BTreeSet::new());
+    assert_eq!(files_with_hash(cluster.root()), BTreeSet::new());
 }
 
 fn set_peer_keys(cluster: &Cluster, nodes: &[u64], peer: &str, next: &str) {
@@ -132,6 +148,7 @@ async fn a_shop_is_encrypted_while_it_sells_and_its_nodes_are_killed() {
     assert_found(&cluster, &account).await;
     let is_in = |part: &str| files_with_words(cluster.root()).iter().any(|path| path_text(path).contains(part));
     until("the scan finds plain data", async || ["/log.", "/rows-", "/views/", "/media/"].into_iter().all(is_in)).await;
+    assert_ne!(files_with_hash(cluster.root()), BTreeSet::new());
 
     let crowd = Crowd::enter(&client, &create_account(&client, "crowd").await, &sku, 4, Duration::from_millis(20));
     assert!(keys(&cluster, &["encrypt"]).await.is_err());

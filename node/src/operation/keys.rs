@@ -3,7 +3,7 @@
 use std::{fs, io, time::Duration};
 
 use agora_api::{
-    ConfiguredKeys, Keyring,
+    ConfiguredKeys, Keyring, guessable_hashes,
     responses::{KeyringView, variant_name},
 };
 use agora_client::table::{self, words};
@@ -70,6 +70,7 @@ pub fn unlock(disk: &FileDisk, config: &Config) -> agora_storage::Result<()> {
 pub fn encrypt_new(disk: &FileDisk, config: &Config) -> agora_storage::Result<()> {
     let keys = disk.keys();
     if config.storage.policy.encrypts && keys.current().is_none() {
+        keys.encrypt_hashes(guessable_hashes());
         keys.protect(&disk_wrappers(config), DiskCipher::AesGcm)?;
         keys.settle(keys.current_id())?;
     }

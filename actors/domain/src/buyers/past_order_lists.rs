@@ -109,6 +109,9 @@ pub struct PastOrderList(ListKey);
 
 impl PastOrderList {
     pub const ALL: Self = Self(ListKey { list: BY_DATE, value: 0 });
+    /// The beginning of the lists of all terms.
+    pub const TERMS: ListKey = ListKey { list: BY_TERM, value: 0 };
+    pub const HASH_BYTES: usize = (u128::BITS - POSITION_BITS) as usize / 8;
 
     pub fn of_customer(customer: AccountId) -> Self {
         Self::hashed(BY_CUSTOMER, &customer.0.0.to_be_bytes())

@@ -35,7 +35,7 @@ pub use self::{
     actors::view::{ActorActivity, ActorCommand, BusyActors},
     addresses::MemberAddress,
     cluster::{CheckpointView, ClusterStatus, MemberList, MemberView},
-    keys::{DiskPolicy, KeyringView, set_disk_policy, set_exposed_keys, start_disk_rewrites},
+    keys::{DiskPolicy, KeyringView, guessable_hashes, set_disk_policy, set_exposed_keys, start_disk_rewrites},
     maintenance::{ListedWindows, MaintenanceNotices},
     upgrade::UpgradeView,
     wire::{HexText, variant_name},

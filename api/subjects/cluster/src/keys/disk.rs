@@ -3,12 +3,13 @@
 use std::sync::Arc;
 
 use agora_api_base::{config::ApiConfig, kinds::SecretCipher, parts::Part, state::ApiState};
-use agora_domain::time::Timestamp;
+use agora_domain::{document::GUARDS_LEVEL, time::Timestamp};
 use agora_storage::{DiskCipher, DiskKeys, log::SEGMENTS_LEVEL};
 use parking_lot::Mutex;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::guessable_hashes;
 use crate::configuration::ConfigFinding;
 
 /// The settings `storage.encrypt` and `storage.rewrite_after_ms`.
@@ -119,6 +120,9 @@ pub fn protect(api: &ApiState) -> agora_storage::Result<()> {
         return Ok(());
     }
 
+    if api.shop.cluster().journal().feature_level() >= GUARDS_LEVEL {
+        keys.encrypt_hashes(guessable_hashes());
+    }
     let ring = api.config.keyring.keys();
     keys.protect(&ring.disk_wrappers(), of_disk(ring.state().cipher))
 }

@@ -4,6 +4,7 @@ mod disk;
 mod disk_rewrite;
 mod erased_data;
 mod fields;
+mod guessable_hashes;
 mod history;
 mod members;
 mod renewal;
@@ -15,6 +16,7 @@ use agora_api_base::{kinds::KeyStage, prometheus::MetricsPage, state::ApiState};
 pub use self::{
     disk::{DiskPolicy, exposed_key_finding, set_disk_policy, set_exposed_keys},
     disk_rewrite::start_disk_rewrites,
+    guessable_hashes::guessable_hashes,
     routes::{KeyringView, endpoints},
 };
 
