@@ -88,7 +88,7 @@ fn kept_options(account: &Value) -> Vec<String> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_patch_with_only_empty_options_removes_those_of_release_0_8() {
+async fn empty_options_warn_of_those_that_release_0_8_would_remove() {
     let shop = ProviderBench::start(Brand::Wechat).await;
     let path = format!("/api/v2/payment-providers/{}", shop.account_id);
     let change =
@@ -98,12 +98,7 @@ async fn a_patch_with_only_empty_options_removes_those_of_release_0_8() {
     assert_eq!(change(json!({"options": options})).await.get("warnings"), None);
     assert_eq!(change(json!({"name": "Shop"})).await.get("warnings"), None);
 
-    // Programs of both releases send this.
-    let account = change(json!({"name": "Main", "options": {}})).await;
+    let account = change(json!({"options": {}})).await;
     assert_eq!(account["options"], options);
     assert_eq!(kept_options(&account), ["scenes"]);
-
-    let account = change(json!({"options": {}})).await;
-    assert_eq!(account["options"], json!({"transfer_limits": limits}));
-    assert_eq!(account.get("warnings"), None);
 }

@@ -107,15 +107,9 @@ impl<S: ServiceFamily> NewProviderAccount<S> {
 }
 
 impl ProviderAccountPatch {
-    /// In release 0.8, `options` replaced all options, and since 0.9 they are merged. A merge of nothing has
-    /// no purpose, so only this patch is known to mean the former.
-    fn removes_options(&self) -> bool {
-        *self == Self { options: Some(AccountOptionsPatch::default()), ..Self::default() }
-    }
-
-    /// Returns a warning for each stored option that a program of release 0.8 may have meant to remove.
+    /// Returns a warning for each stored option that the patch omits: in release 0.8, that removed it.
     pub fn warnings(&self, stored: &AccountOptions) -> Vec<NameWarning> {
-        let Some(options) = self.options.as_ref().filter(|_| !self.removes_options()) else { return Vec::new() };
+        let Some(options) = &self.options else { return Vec::new() };
         options.omitted(stored).into_iter().map(|name| NameWarning::option_kept(name.to_owned())).collect()
     }
 
@@ -128,12 +122,6 @@ impl ProviderAccountPatch {
         if self == Self::default() {
             check.wrong("", "REQUIRED", "must have at least one field");
         }
-        if self.removes_options() {
-            // Release 0.8 had no limits of payouts, so its programs cannot mean them.
-            let transfer_limits = account.options.transfer_limits;
-            account.options = AccountOptions { transfer_limits, ..AccountOptions::default() };
-        }
-
         account.name = self.name.0.map_or(account.name, |text| check.value("/name", Label::<NAME_CHARS_MAX>(text)));
         account.public_url = self.public_url.0.map_or(account.public_url, |text| check_public_url(&mut check, &text));
         account.status = self.status.0.unwrap_or(account.status);
