@@ -5,6 +5,8 @@
 //! Invariant: however an order is divided into refunds, their units, amounts and taxes add up to
 //! exactly those of the order.
 
+use std::collections::BTreeMap;
+
 use serde_json::json;
 
 use super::{
@@ -291,9 +293,27 @@ impl<'a> Refundable<'a> {
         let rounded_up =
             |share: Share| ((i128::from(share.amount_minor) * i128::from(minor) + whole - 1) / whole) as i64;
         let of_line = |id: u32| model.lines.iter().find(|one| one.line_id == id).map_or(0, |one| rounded_up(one.share));
+        let of_shipping = rounded_up(model.shipping);
 
-        let room = self.money_of(of_line, rounded_up(model.shipping));
-        (room.gross_minor() >= minor).then(|| self.without_units(&room, minor, 0))
+        // A line that loses all its money keeps no cent: the rounding falls on one that has more.
+        let rounding_max = model.lines.len() as i64 + 1;
+        let mut missing_minor = (minor - self.money_of(of_line, of_shipping).gross_minor()).min(rounding_max);
+        let mut evened = |wanted: i64, left: Share| {
+            if wanted == 0 || wanted >= left.amount_minor {
+                return wanted;
+            }
+            let evened = (wanted + missing_minor).clamp(0, left.amount_minor);
+            missing_minor -= evened - wanted;
+            evened
+        };
+        let free = self.without_settled(true);
+        let of_lines = free.lines.iter().map(|line| (line.line_id, evened(of_line(line.line_id), line.share)));
+        let of_lines = BTreeMap::from_iter(of_lines);
+        let room = self.money_of(|id| of_lines[&id], evened(of_shipping, free.shipping));
+
+        let cards = room.lines.iter().filter(|line| self.order.is_gift_card(line.line_id));
+        let of_cards_minor = cards.map(|line| line.share.amount_minor).sum::<i64>().min(minor);
+        (room.gross_minor() >= minor).then(|| self.without_units(&room, minor, of_cards_minor))
     }
 
     fn exceeded(&self, detail: String) -> CodedRefusal {

@@ -52,12 +52,16 @@ impl Order {
         (!shares.lines.is_empty()).then(|| Part::Unsold(chargeback.id, Arc::new(shares)))
     }
 
-    /// Returns the shares of the chargeback that follows a partial win. They fall on the unsold
-    /// units as the first one did. Sold gift cards have their own rule, and lose their money last.
+    /// Returns the shares of the chargeback that follows a partial win. They fall on the lines as the
+    /// first one did, because money that stays on a line without units would never reach the buyer.
     pub(super) fn still_lost(&self, minor: i64) -> Option<RefundShares> {
         let undone = self.parts[self.replaced_position(self.parts.len())?].1.as_refund()?;
         let first = self.parts[self.first_position_of(undone.id)?].1.as_refund()?;
-        if self.unsold_by(undone.id).is_none() || !self.was_shipped() || !self.gift_card_lines().is_empty() {
+
+        // Otherwise sold gift cards get their money back first.
+        let mut charged = first.shares.lines.iter().map(|line| line.line_id);
+        let has_empty_line = charged.clone().any(|id| self.units_left_of(id) == 0);
+        if !has_empty_line && charged.any(|id| self.is_gift_card(id)) {
             return None;
         }
         self.refundable().spread_like(&first.shares, minor)

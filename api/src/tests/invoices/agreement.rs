@@ -221,6 +221,28 @@ async fn a_partial_win_between_two_parcels_leaves_the_unshipped_units_unsold() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_buyer_who_returns_everything_around_a_partial_win_gets_all_the_money_back() {
+    let shop = Seller::invoicing("MANUAL").await;
+    for (shipped_lines, won_minor) in [0, 1, 2].into_iter().flat_map(|lines| [1, 333, 999].map(|won| (lines, won))) {
+        let (no, path) = shop.pay_disputable().await;
+        for line_id in 1..=shipped_lines {
+            let parcel = json!({"order_no": no, "carrier": "manual", "lines": [{"line_id": line_id, "quantity": 2}]});
+            shop.bench.write(post("/api/v2/shipments", parcel)).await.expect(201);
+        }
+
+        for (status, minor, line_id) in [("LOST", 1_001, 2), ("WON", won_minor, 1)] {
+            let report = json!({"provider_ref": "dp", "status": status, "amount": money(minor)});
+            shop.bench.write(post(&path, report)).await.expect(200);
+            shop.refund(&no, json!({"lines": [{"line_id": line_id, "quantity": 2}], "shipping": line_id == 1})).await;
+        }
+
+        let order = shop.bench.send(get(&format!("/api/v2/orders/{no}"))).await.expect(200);
+        let returned = order["refunds"].as_array().unwrap().iter().map(|one| one["amount"]["amount"].as_i64().unwrap());
+        assert_eq!(returned.sum::<i64>(), 4_972, "{shipped_lines} lines shipped, {won_minor} won");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_lost_dispute_between_two_parcels_makes_the_invoice_of_the_first_due() {
     let shop = Seller::invoicing("SHIPPED").await;
     let (no, path) = shop.pay_disputable().await;
