@@ -10,6 +10,7 @@ use super::{
     decide_refund::record,
     decision::{NO_CHANGE, OrderDecision, amend, transition},
     event::OrderEvent,
+    hold_reason::{ShortfallMark, ShortfallSource},
     parts::Part,
     payment::{OrderPayout, OrderRefund, ReversalMark},
     refund_shares::RefundScope,
@@ -17,7 +18,8 @@ use super::{
     status::{Cause, OrderStatus},
 };
 use crate::{
-    document::{CodedRefusal, RefusalCode},
+    aftersales::Shortfall,
+    document::{CodedRefusal, DocumentId, RefusalCode},
     id::Uid,
     money::Money,
 };
@@ -48,9 +50,16 @@ impl Order {
     /// Checks that goods may be sent in exchange for those of this order.
     ///
     /// # Errors
-    /// Its money is in dispute, or a provider has taken all of it back.
+    /// Its money or that of its gift card is in dispute, or a provider has taken all of it back.
     pub fn check_exchangeable(&self) -> Result<(), CodedRefusal> {
         self.check_not_disputed()?;
+        let is_of_card = |mark: &ShortfallMark| matches!(mark.source, ShortfallSource::GiftCard(_));
+        if let Some(mark) = self.open_shortfalls().into_iter().find(is_of_card) {
+            let detail = "the money of the gift card that has paid is disputed or lost: wait, or accept the shortfall";
+            let details = json!({"reason": "SHORTFALL_OPEN", "shortfall_id": DocumentId::<Shortfall>::from(mark.id)});
+            return Err(CodedRefusal::new(RefusalCode::PaymentDisputed, detail, &details));
+        }
+
         let Some(mark) = self.reversals().pop().filter(|_| self.status().is_cancelled()) else { return Ok(()) };
         let detail = "the buyer has the money of these goods back: reject the case";
         let details = json!({"reversal_id": format!("rev_{}", mark.reversal)});

@@ -66,6 +66,26 @@ async fn the_orders_of_a_disputed_card_wait_until_the_dispute_is_won() {
     assert_eq!([shop.state(&waiting).await, shop.state(&shipped).await], ["PAID ENDED", "SHIPPED ENDED"]);
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_replacement_for_the_goods_of_a_disputed_card_waits_too() {
+    let (shop, card) = CardShop::with_sold_card().await;
+    let order = shop.spend(&card, 1).await;
+    shop.post(&format!("orders/{order}/ship"), json!({})).await.expect(200);
+    let lines = json!([{"line_id": 1, "quantity": 1}]);
+    let exchange = json!({"order_no": order, "type": "EXCHANGE", "reason": "Stale", "lines": lines});
+    let case = text(&shop.post("aftersales", exchange).await.expect(201)["id"]);
+    let step = async |name: &str, body: Value| shop.post(&format!("aftersales/{case}/{name}"), body).await;
+    for name in ["approve", "receive"] {
+        step(name, json!({})).await.expect(200);
+    }
+    step("inspect", json!({"disposition": "GOOD"})).await.expect(200);
+
+    shop.dispute(&card, "OPEN").await;
+    let refusal = step("ship-replacement", json!({"carrier": "manual"})).await.problem(409, "PAYMENT_DISPUTED");
+    shop.post(&format!("shortfalls/{}/accept", text(&refusal["details"]["shortfall_id"])), json!({})).await.expect(200);
+    step("ship-replacement", json!({"carrier": "manual"})).await.expect(200);
+}
+
 /// nopSolutions/nopCommerce#1986: a cancellation did not reach the card.
 #[tokio::test(flavor = "multi_thread")]
 async fn cancelling_the_order_of_a_lost_card_lowers_the_loss() {
