@@ -192,7 +192,7 @@ impl AutomationRunner<'_> {
 
         let rules = self.checkout.applied_rules()?;
         let is_judged = !is_compensation && self.view()?.holds_shortfalls()?;
-        if is_judged && self.view()?.misses_reward(&rules, &self.automation, &self.order)? {
+        if is_judged && self.view()?.misses_reward(&rules, &self.automation, self.run.steps.len(), &self.order)? {
             return Ok(StepProgress::Ends(AutomationRunReason::ConditionFalse));
         }
 

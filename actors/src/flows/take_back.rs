@@ -1,4 +1,4 @@
-//! The one judge of all that is taken back: by a refund, a removal, a cancellation or a dispute.
+//! The one judge of all that is taken back: by a refund, a removal, an edit, a cancellation or a dispute.
 //!
 //! It finds the benefits that have lost their reason, in the order itself and in those that its rewards and gift
 //! cards have paid, and leaves them to staff as [shortfalls](super::shortfalls). It never refuses and never lowers a
@@ -35,6 +35,7 @@ pub(super) fn is_needed(checkout: &Checkout<'_>, decided: &Decided) -> bool {
     let takes_back = |event: &OrderEvent| {
         event.is_cancellation()
             || event.is_revival()
+            || matches!(event, OrderEvent::Edited { .. })
             || event.parts().iter().any(|part| part.effect() == PartEffect::TakesBack)
     };
     let has_step = decided.changes.iter().any(|change| matches!(change, Change::Order(_, event) if takes_back(event)));
@@ -49,9 +50,10 @@ pub(super) async fn judge(checkout: &Checkout<'_>, decided: &mut Decided) -> Flo
     for before in &changed {
         let after = order_now(checkout, before.id, decided).await?;
         let is_judged = is_on || !before.open_shortfalls().is_empty();
-        // An edit prices the new lines itself.
-        if before.lines == after.lines && before.kept_lines() != after.kept_lines() {
-            if is_judged {
+        let is_edited = before.lines != after.lines;
+        if is_edited || before.kept_lines() != after.kept_lines() {
+            // An edit prices the new lines itself.
+            if is_judged && !is_edited {
                 judge_price(checkout, before, &after, decided).await?;
             }
             judge_rewards(checkout, &after, is_on, decided).await?;

@@ -205,13 +205,25 @@ impl ReadView {
         })
     }
 
-    /// Whether the kept goods of an order miss a condition of an automation that the whole order has met.
-    pub(crate) fn misses_reward(&self, rules: &ShopRules, automation: &Automation, order: &Order) -> Result<bool> {
-        let [sold, kept] = [order.sold_lines(), order.kept_lines()].map(|lines| JudgedCart::of_kept(order, &lines));
+    /// Whether the kept goods of an order miss a condition before a step of an automation, although the whole order
+    /// meets it, or has met it before an edit.
+    pub(crate) fn misses_reward(
+        &self,
+        rules: &ShopRules,
+        automation: &Automation,
+        position: usize,
+        order: &Order,
+    ) -> Result<bool> {
+        let earlier = Vec::from_iter(order.before_edits());
+        let sold = Vec::from_iter(earlier.iter().chain([order]).map(|one| JudgedCart::of_kept(one, &one.sold_lines())));
+        let kept = JudgedCart::of_kept(order, &order.kept_lines());
+
         Supply::of_view(self, rules, |supply| {
             let judge = Judge::as_agreed(supply, order);
-            let mut conditions = automation.conditions().map(|source| rules.conditions.get(source));
-            let is_missed = conditions.any(|one| judge.misses(&one, &kept) && !judge.misses(&one, &sold));
+            let is_missed = automation.conditions_before(position).any(|source| {
+                let condition = rules.conditions.get(source);
+                judge.misses(&condition, &kept) && sold.iter().any(|cart| !judge.misses(&condition, cart))
+            });
             judge.finish().map(|()| is_missed)
         })
     }

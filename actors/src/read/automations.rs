@@ -29,7 +29,8 @@ impl ReadView {
     pub(crate) fn judged_rewards(&self, rules: &ShopRules, order: &Order) -> Result<BTreeMap<Uid, bool>> {
         let mut verdicts = BTreeMap::new();
         for (_, run) in self.automation_runs(order.id)? {
-            let given = Vec::from_iter(run.steps.iter().filter_map(|taken| taken.coupon_id).map(PrefixedId::uid));
+            let given = run.steps.iter().enumerate().filter_map(|(at, taken)| Some((at, taken.coupon_id?.uid())));
+            let given = Vec::from_iter(given);
             let has_taken_over = run.reason == Some(AutomationRunReason::CouponSpent);
             if given.is_empty() && !has_taken_over {
                 continue;
@@ -39,15 +40,19 @@ impl ReadView {
             let step = order.steps.get((run.order_version as usize).saturating_sub(1));
             let then = step.map_or(Ok(None), |step| self.known_as_of::<Automation>(id, step.index))?;
             let versions = Vec::from_iter(then.into_iter().chain(self.content::<Automation>(id)?));
-            let is_missed = versions.first().map_or(Ok(false), |one| self.misses_reward(rules, one, order))?;
-            let is_earned = !order.is_sale_undone() && !is_missed;
-            verdicts.extend(given.into_iter().map(|coupon| (coupon, is_earned)));
+            let is_earned = |position: usize| -> Result<bool> {
+                let misses = |automation: &Automation| self.misses_reward(rules, automation, position, order);
+                Ok(!order.is_sale_undone() && !versions.first().map_or(Ok(false), misses)?)
+            };
+            for (position, coupon) in given {
+                verdicts.insert(coupon, is_earned(position)?);
+            }
 
             // Such a run has stopped before its step, and does not name the spent coupon that it has taken over.
             let steps = versions.iter().filter_map(|one| one.steps.get(run.steps.len())).filter(|_| has_taken_over);
             for batch in steps.filter_map(|step| step.batch_id) {
                 for coupon in coupons_in_batch(self, order.account, batch.uid())? {
-                    verdicts.entry(coupon).or_insert(is_earned);
+                    verdicts.entry(coupon).or_insert(is_earned(run.steps.len())?);
                 }
             }
         }

@@ -101,7 +101,12 @@ impl Automation {
     }
 
     pub fn conditions(&self) -> impl Iterator<Item = &String> {
-        self.condition.iter().chain(self.steps.iter().flat_map(|step| &step.condition))
+        self.conditions_before(self.steps.len())
+    }
+
+    /// Returns the conditions that a run has passed when it reaches a step, counted from 0.
+    pub fn conditions_before(&self, position: usize) -> impl Iterator<Item = &String> {
+        self.condition.iter().chain(self.steps.iter().take(position).flat_map(|step| &step.condition))
     }
 
     /// `before` is `None` for a new order.

@@ -84,6 +84,12 @@ impl Order {
         self
     }
 
+    /// Returns the order as it was before each edit of its lines.
+    pub fn before_edits(&self) -> impl Iterator<Item = Self> {
+        let edits = self.parts.iter().filter(|(_, part)| matches!(part, Part::Replaced { .. }));
+        edits.map(|(step, _)| self.clone().at_version(u64::from(*step) - 1))
+    }
+
     /// Returns the order as it was after the log entry that placed it.
     pub fn at_placement(self) -> Self {
         let steps = self.steps.iter().take_while(|step| step.index == self.steps[0].index).count();

@@ -122,6 +122,35 @@ async fn each_reward_of_one_batch_is_judged_by_its_own_automation() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_reward_does_not_depend_on_the_checks_after_its_step() {
+    let shop = AutomatedShop::with_paused_clock().await;
+    shop.amend("/api/v2/config/aftersales", json!({"shortfalls_held": true})).await;
+    let coupon = shop.coupon(json!({"per_customer_max": null})).await;
+    shop.on("paid", Some("cart.quantity >= 2"), &[coupon.clone(), check("cart.quantity >= 3"), coupon]).await;
+    let (order, first) = shop.earn_reward(3).await;
+
+    shop.refund_one(&order).await;
+    let coupons = shop.bench.send(get("/api/v2/coupons")).await.expect(200)["data"].take();
+    assert_eq!(coupons.as_array().unwrap().iter().filter(|one| one["status"] == "REVOKED").count(), 1);
+    assert_eq!(shop.bench.send(get(&first)).await.expect(200)["status"], "AVAILABLE");
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_edit_revokes_and_restores_a_reward() {
+    let shop = AutomatedShop::with_paused_clock().await;
+    shop.amend("/api/v2/config/aftersales", json!({"shortfalls_held": true})).await;
+    shop.on("placed", Some("cart.quantity >= 3"), &[shop.coupon(json!({})).await]).await;
+    let order = shop.place(3, json!({})).await;
+    shop.runs(&order).await;
+
+    for (units, status) in [(2, "REVOKED"), (1, "REVOKED"), (4, "AVAILABLE")] {
+        let items = json!({"items": [{"sku_id": shop.tea, "quantity": units}]});
+        shop.try_step(&order, "lines:edit", items).await.expect(200);
+        assert_eq!(shop.bench.send(get("/api/v2/coupons")).await.expect(200)["data"][0]["status"], status);
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_gift_without_a_price_counts_at_its_value() {
     let shop = AutomatedShop::with_paused_clock().await;
     shop.amend("/api/v2/config/aftersales", json!({"shortfalls_held": true})).await;
