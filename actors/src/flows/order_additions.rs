@@ -31,22 +31,23 @@ use crate::{
 };
 
 pub(super) async fn add(checkout: &Checkout<'_>, present: &ShopRules, addition: &OrderAddition) -> FlowResult<Decided> {
-    let (first, rules, billing) = {
+    let (first, purchase, rules, billing) = {
         let id = addition.order;
         let view = checkout.view()?;
         let first = view.order(id)?.ok_or(Halt::Refuse(Rejection::OrderNotFound(id), view.index()))?;
         // The status of the order comes before any rejection of the items.
         let checked = Order::decide(Some(&first), &OrderCommand::Extend(id));
         checked.map_err(|refusal| Halt::Refuse(refusals::order(id, refusal), view.index()))?;
-        let rules = with_shared_parcel(checkout, &view, present, &first, &addition.items)?;
-        (first, rules, view.content::<OrderBilling>(id.0)?)
+
+        let extras = Some(Arc::new(PurchaseExtras::for_addition(checkout.extras.first(), &first)));
+        let purchase = Purchase { extras, ..purchase_of(&first, addition, present) };
+        let rules = with_shared_parcel(checkout, &view, present, &first, &view.items_with_fees(present, &purchase)?)?;
+        (first, purchase, rules, view.content::<OrderBilling>(id.0)?)
     };
 
     let mut decided = Decided::nothing(Outcome::None, 0);
     let seller = first.agents().and_then(|agents| agents.levels.first()).map(|level| NamedAgent::Seller(level.agent));
     let agent = first.restock_of().map(NamedAgent::Restock).or(seller);
-    let extras = Some(Arc::new(PurchaseExtras::for_addition(checkout.extras.first(), &first)));
-    let purchase = Purchase { extras, ..purchase_of(&first, addition, present) };
     let id = place(checkout, &rules, &purchase, agent, &mut decided).await?;
     decided.outcome = Outcome::Order(id);
     for change in &mut decided.changes {

@@ -7,8 +7,8 @@ use agora_domain::{
     document::ListKey,
     id::PrefixedId,
     pricing::{
-        Agreement, Article, Availability, Basket, Bill, BillLine, CheckoutRule, Coupon, EnteredCoupon, KeptLine,
-        PriceGap, RuleAudience, RuleStatus,
+        Agreement, Article, Availability, Basket, Bill, CheckoutRule, Coupon, EnteredCoupon, KeptLine, PriceGap,
+        RuleAudience, RuleStatus,
     },
     quota::QuotaKey,
 };
@@ -64,17 +64,32 @@ fn has_benefits(order: &Order) -> bool {
     })
 }
 
-/// Returns the price of the fees that the values of some lines need, and that are not among these lines.
-fn unpaid_fees_minor(rules: &ShopRules, order: &Order, lines: &[KeptLine]) -> i64 {
+/// Returns the `kept` goods with the fees that their values need, and the price of those that were taken back.
+fn with_fees(rules: &ShopRules, order: &Order, kept: &[KeptLine]) -> (Vec<KeptLine>, i64) {
     let with_values = |line: &KeptLine| (order.lines[line.at()].sku, line.quantity, order.line_fields(line.at()));
-    let missing = missing_fees(rules, &Vec::from_iter(lines.iter().map(with_values)));
+    let missing_of = |lines: &[KeptLine]| missing_fees(rules, &Vec::from_iter(lines.iter().map(with_values)));
+    let mut missing = missing_of(kept);
+    let sold = order.sold_lines();
+    for (fee, never_sold) in missing_of(&sold) {
+        missing.entry(fee).and_modify(|units| *units = units.saturating_sub(never_sold));
+    }
 
-    let billed = order.bill().into_iter().flat_map(|bill| &bill.lines);
-    let of_line = |line: &BillLine| {
-        let units = missing.get(&line.sku).map_or(0, |units| line.quantity.min(*units));
-        line.payable_minor / i64::from(line.quantity.max(1)) * i64::from(units)
-    };
-    billed.map(of_line).sum()
+    let mut lines = kept.to_vec();
+    let mut fees_minor = 0;
+    for whole in sold {
+        let Some(due) = missing.get_mut(&order.lines[whole.at()].sku) else { continue };
+        let kept_units: u32 = kept.iter().filter(|line| line.line_id == whole.line_id).map(|line| line.quantity).sum();
+        let returned = KeptLine { quantity: whole.quantity.saturating_sub(kept_units).min(*due), ..whole };
+        *due -= returned.quantity;
+        fees_minor += order.bill().map_or(0, |bill| returned.share_of(order, bill.lines[whole.at()].payable_minor));
+
+        match lines.iter_mut().find(|line| line.line_id == whole.line_id) {
+            Some(line) => line.quantity += returned.quantity,
+            None => lines.extend((returned.quantity > 0).then_some(returned)),
+        }
+    }
+    lines.sort_by_key(|line| line.line_id);
+    (lines, fees_minor)
 }
 
 impl ReadView {
@@ -115,15 +130,15 @@ impl ReadView {
         if kept.is_empty() || (kept == sold && without.is_empty()) {
             return Ok(Some(0));
         }
-        let fees_minor = unpaid_fees_minor(rules, order, kept) - unpaid_fees_minor(rules, order, &sold);
+        let (kept, fees_minor) = with_fees(rules, order, kept);
         if !has_benefits(order) {
-            return Ok(Some(fees_minor.max(0)));
+            return Ok(Some(fees_minor));
         }
 
         let agreement = self.agreement(order.clone(), rules, self.state().log_time_ms)?;
-        let Some(gap) = self.gap_in(rules, &agreement, kept, without)? else { return Ok(None) };
+        let Some(gap) = self.gap_in(rules, &agreement, &kept, without)? else { return Ok(None) };
         let rounding_minor = order.bill().map_or(0, |bill| bill.lines.len() * bill.promotions.len().max(1)) as i64;
-        let mut minor = gap.total_minor() + fees_minor.max(0) - withheld_minor;
+        let mut minor = gap.total_minor() + fees_minor - withheld_minor;
         if minor > rounding_minor {
             // The whole order can have a gap too, if staff have moved it to a dearer place at the same price.
             minor -= self.gap_in(rules, &agreement, &sold, &[])?.map_or(0, |gap| gap.total_minor().max(0));

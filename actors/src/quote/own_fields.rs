@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use agora_domain::{
-    Currency, Rejection, Sku, SkuId,
+    Currency, Rejection, Sku, SkuId, SkuTerms,
     check::Check,
     document::{CodedRefusal, RefusalCode},
     fields::{FieldAccess, FieldEntry, FieldOwner, FieldValues, OwnField, check_entered_size, surcharge_of, values_of},
@@ -131,6 +131,20 @@ impl ReadView {
             Supply::of_view(self, rules, |supply| read_line(supply, &open, &supply.article(sku)?, values, currency))?;
         Ok((line.asked.iter().map(|field| field.key.clone()).collect(), line.entries))
     }
+
+    /// Returns the items of a purchase, followed by the fees that their values need.
+    pub(crate) fn items_with_fees(&self, rules: &ShopRules, purchase: &Purchase) -> Result<Vec<(SkuId, u32)>> {
+        let mut entered = Vec::new();
+        for (at, &(id, units)) in purchase.items.iter().enumerate() {
+            let values = purchase.values_at(at);
+            let line = self.sku(id)?.map(|sku| self.line_entries(rules, &sku, values, false)).transpose()?;
+            entered.push((id, units, line.unwrap_or_default().1));
+        }
+
+        let lines = Vec::from_iter(entered.iter().map(|(id, units, entries)| (*id, *units, entries.as_slice())));
+        let fees = missing_fees(rules, &lines).into_iter().filter(|(_, units)| *units > 0);
+        Ok(purchase.items.iter().copied().chain(fees).collect())
+    }
 }
 
 fn read_line<'a>(
@@ -148,7 +162,8 @@ fn read_line<'a>(
     let mut asked = Vec::new();
     for field in open.iter().copied().filter(applies) {
         let fee = field.fee_sku_id.map(|id| supply.sku(id)).transpose()?;
-        if fee.is_none_or(|sku| sku.is_some_and(|sku| sku.terms.sellable)) {
+        let can_be_sold = |terms: &SkuTerms| terms.sellable && terms.price.currency == article.own_price.currency;
+        if fee.is_none_or(|sku| sku.is_some_and(|sku| can_be_sold(&sku.terms))) {
             asked.push(field);
         }
     }

@@ -14,10 +14,12 @@
 //! with all its requests in the output.
 //!
 //! Seeds from 10,000 are shops with a tax policy, whose buyers `markets` draws.
-//! In every third shop, each order has a SKU in two lines, one of them engraved for a surcharge.
+//! In every third shop, each order has a SKU in two lines, one of them engraved for a surcharge. Half of
+//! these shops add a fee for it.
 //!
 //! Some seeds also open the shop of `limits`, in which staff and agents meet the defaults of the setup, and that of
-//! `errands`, in which money and stock move outside the life of an order.
+//! `errands`, in which money and stock move outside the life of an order. They also try the laws of `codes` and
+//! `wrong_imports`.
 
 mod actions;
 mod cards;

@@ -110,8 +110,9 @@ impl RandomShop {
         offers.extend([gift, percent, coupon, threshold, free_shipping]);
         let mut engraving = None;
         if seed % 3 == 2 {
+            let fee = if seed % 2 == 1 { Some(bench.sku("BOX", 457, 1_000_000).await) } else { None };
             let field = json!({
-                "on": "line", "key": "engraving", "type": "text", "label": "Engraving", "access": "BUYER",
+                "fee_sku_id": fee, "on": "line", "key": "engraving", "type": "text", "label": "Engraving", "access": "BUYER",
                 "surcharge": {"CNY": "333 + 50 * (value|length)"},
             });
             engraving = Some(create("fields", field).await.0);

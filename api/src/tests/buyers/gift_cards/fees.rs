@@ -79,3 +79,20 @@ async fn an_edit_neither_doubles_a_fee_nor_adds_one_to_earlier_units() {
     let quoted = shop.post("quotes/line", json!({"sku_id": shop.card})).await.expect(200);
     assert_eq!(quoted["asked_fields"], json!([]));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_fee_of_an_added_item_counts_towards_the_shipping_of_the_parcel() {
+    let shop = CardShop::open().await;
+    shop.add_option("printed", json!({"fee_sku_id": shop.bench.sku("PRINT", 300, 10).await})).await;
+    let zones = json!([{"regions": ["*"], "first_fee_minor": 500, "step": 1, "step_fee_minor": 100}]);
+    let template = shop.post("shipping-templates", json!({"code": "POST", "by": "QUANTITY", "zones": zones})).await;
+    let method = json!({"code": "POST", "template_id": template.expect(201)["id"]});
+    let method = shop.post("shipping-methods", method).await.expect(201)["id"].take();
+    let first = merge([order(&shop.buyer, &[(&shop.tea, 1)]), json!({"shipping_method_id": method})]);
+    let number = text(&shop.post("orders", first).await.expect(201)["order_no"]);
+    shop.pay(&number).await;
+
+    let items = json!({"items": [{"sku_id": shop.tea, "quantity": 1, "fields": {"printed": true}}]});
+    let added = shop.post(&format!("orders/{number}/lines:add"), items).await.expect(201);
+    assert_eq!(added["totals"]["shipping"], money(200));
+}
