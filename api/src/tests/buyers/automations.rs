@@ -819,3 +819,17 @@ async fn a_new_variable_waits_for_the_end_of_the_upgrade() {
     bench.state.shop.cluster().finish_upgrade().await.unwrap();
     bench.write(noted()).await.expect(201);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_stored_text_with_an_unknown_variable_prevents_no_other_change() {
+    let shop = AutomatedShop::start().await;
+    let field = json!({"on": "order", "key": "door", "type": "text", "label": "Door", "access": "BUYER"});
+    let (field, _) = create(&shop.bench, "/api/v2/fields", field).await;
+    let message = |text: &str| json!({"action": "MESSAGE_BUYER", "title": "Hello", "text": text});
+    let path = shop.on("paid", None, &[message("To {{fields.door}}")]).await;
+    shop.amend(&field, json!({"access": "STAFF"})).await;
+
+    shop.amend(&path, json!({"name": "Door", "steps": [tag("told"), message("To {{fields.door}}")]})).await;
+    let reworded = change(&path, json!({"steps": [message("At {{fields.door}}")]})).header("if-match", "*");
+    check_invalid(&shop.bench.write(reworded).await, "/steps/0/text");
+}

@@ -26,7 +26,7 @@ use serde::Serialize;
 use serde_json::json;
 
 use crate::{
-    form::{FORM, check_within},
+    form::{FORM, PATCH_FORM, check_within},
     obstacles::{AutomationObstacle, obstacle_of},
 };
 
@@ -98,7 +98,7 @@ async fn change(
             return write.request::<Automation>(pause).map(Command::Document);
         }
 
-        let request = write.patch(&FORM)?;
+        let request = write.patch(&PATCH_FORM)?;
         let DocumentOperation::Put(content) = &request.operation else { return Ok(request.into()) };
         write.replace_with(&managed(&call, Automation::parse(content).map_err(Problem::storage)?)?)
     };

@@ -11,13 +11,22 @@ use agora_api_base::{
     shared::conditions::check_condition,
 };
 use agora_domain::{
-    automations::{Automation, AutomationAction},
+    automations::{Automation, AutomationAction, AutomationStep},
     check::CheckedRule,
     fields::{FieldOwner, OwnFields},
     people::Permission,
 };
 
-pub static FORM: Form<Automation> = Form::new(checked);
+pub static FORM: Form<Automation> = Form::new(|automation, reader| {
+    check_messages(reader, &automation, None)?;
+    checked(automation, reader)
+});
+
+/// A stored text, whose field may have been removed since, prevents no other change.
+pub static PATCH_FORM: Form<Automation> = Form::new(checked).checking_changes(|after, before, _, reader| {
+    // `checked` has read the same rows, and returned their error.
+    let _ = check_messages(reader, after, Some(before));
+});
 
 fn checked(automation: Automation, reader: &mut RuleReader<'_>) -> ApiResult<Automation> {
     let place = ConditionPlace::Automation;
@@ -29,11 +38,6 @@ fn checked(automation: Automation, reader: &mut RuleReader<'_>) -> ApiResult<Aut
     }
 
     let fields = reader.rows.own_fields()?;
-    // A removed field must not keep anybody from pausing it.
-    if automation.is_active() {
-        check_messages(reader, &automation, &fields);
-    }
-
     let variables = variables_of(&automation, &fields);
     let lacks_order = automation.is_about_carts() && variables.iter().any(|one| one.group == VariableGroup::Order);
     reader.check.require(!lacks_order, "/condition", "must not name `order`, because a cart has none");
@@ -47,8 +51,22 @@ fn checked(automation: Automation, reader: &mut RuleReader<'_>) -> ApiResult<Aut
     Ok(Automation { permissions: permissions.into_iter().collect(), ..automation })
 }
 
-/// A buyer would read an unknown variable with its braces.
-fn check_messages(reader: &mut RuleReader<'_>, automation: &Automation, fields: &OwnFields) {
+/// Returns the texts of a step, each with its place.
+fn texts_of(step: &AutomationStep) -> Vec<(String, &str)> {
+    let mut texts = Vec::new();
+    texts.extend(step.title.as_deref().map(|title| ("title".to_owned(), title)));
+    texts.extend(step.text.as_deref().map(|text| ("text".to_owned(), text)));
+    for (language, own) in &step.translations {
+        texts.push((format!("translations/{language}/title"), &own.title));
+        texts.push((format!("translations/{language}/text"), &own.text));
+    }
+    texts
+}
+
+/// Checks the texts that `stored` lacks, because a buyer would read an unknown variable with its braces.
+fn check_messages(reader: &mut RuleReader<'_>, automation: &Automation, stored: Option<&Automation>) -> ApiResult<()> {
+    let fields = reader.rows.own_fields()?;
+    let stored = stored.filter(|stored| stored.is_about_carts() == automation.is_about_carts());
     for (at, step) in automation.steps.iter().enumerate() {
         let mut names = vec!["shop_name".to_owned()];
         if !automation.is_about_carts() {
@@ -59,16 +77,13 @@ fn check_messages(reader: &mut RuleReader<'_>, automation: &Automation, fields: 
         }
         let known = Vec::from_iter(names.iter().map(String::as_str));
 
-        let mut check_text = |place: &str, text: &str| {
+        let alike = stored.iter().flat_map(|stored| &stored.steps).filter(|other| other.action == step.action);
+        let stored_texts = Vec::from_iter(alike.flat_map(texts_of));
+        for (place, text) in texts_of(step).into_iter().filter(|one| !stored_texts.contains(one)) {
             TemplateText::checked(reader.check, &format!("{}/steps/{at}/{place}", reader.root), text, &known, true);
-        };
-        check_text("title", step.title.as_deref().unwrap_or_default());
-        check_text("text", step.text.as_deref().unwrap_or_default());
-        for (language, own) in &step.translations {
-            check_text(&format!("translations/{language}/title"), &own.title);
-            check_text(&format!("translations/{language}/text"), &own.text);
         }
     }
+    Ok(())
 }
 
 /// Returns the variables that its conditions name, each once.
