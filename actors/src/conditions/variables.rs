@@ -118,6 +118,8 @@ pub(crate) enum VariableSource {
     District,
     Phone,
     Note,
+    OrderEmail,
+    Language,
     IsByBuyer,
     IsManual,
     IsAddition,
@@ -212,6 +214,8 @@ const FROM_GUARDS_LEVEL: &[BuiltInVariable] = {
         ("address.district", Of::District, Text, Street, "As the buyer has typed it."),
         ("address.phone", Of::Phone, Text, Street, "The recipient's telephone number."),
         ("order.note", Of::Note, Text, Order, "The buyer's note."),
+        ("order.email", Of::OrderEmail, Text, Order, "The buyer's e-mail address, also of a guest or unverified."),
+        ("order.language", Of::Language, Text, Order, "The buyer's language, such as de."),
         ("order.is_by_buyer", Of::IsByBuyer, Boolean, Order, "Whether a customer or a guest has placed it."),
         ("order.is_manual", Of::IsManual, Boolean, Order, "Whether staff have placed it on their own terms."),
         ("order.is_addition", Of::IsAddition, Boolean, Order, "Whether it joins the parcel of another order."),
@@ -269,7 +273,7 @@ impl ConditionVariable {
     pub fn is_personal(&self) -> bool {
         matches!(self.group, VariableGroup::Customer | VariableGroup::Street | VariableGroup::LineValues)
             || matches!(self.source, VariableSource::Postcode | VariableSource::Field(FieldOwner::Order))
-            || self.source == VariableSource::Note
+            || matches!(self.source, VariableSource::Note | VariableSource::OrderEmail)
     }
 
     /// Whether it is read from the catalogue or the customer, and not from the order.

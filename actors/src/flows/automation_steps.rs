@@ -11,6 +11,7 @@ use agora_domain::{
         Automation, AutomationAction, AutomationRun, AutomationRunReason, AutomationRunStatus, AutomationStep,
         TakenStep,
     },
+    buyers::Customer,
     document::CodedRefusal,
     id::PrefixedId,
     order::{HoldReason, ORDER_TAGS_MAX, StaffNote, StaffOrderAction},
@@ -19,8 +20,8 @@ use agora_domain::{
 
 use crate::{
     checkout::{Checkout, Decided, FlowResult},
-    flows::{coupons::add_reward, holds, order_steps::add_step, rule_checks::refuse},
-    quote::{ConditionVerdict, Supply},
+    flows::{coupons::add_reward, documents::all_written, holds, order_steps::add_step, rule_checks::refuse},
+    quote::{ConditionVerdict, OwnChanges, Supply},
     read::ReadView,
 };
 
@@ -56,10 +57,21 @@ pub(super) fn verdict(
     automation: &Automation,
     condition: Option<&str>,
     order: &Order,
+    decided: &Decided,
 ) -> FlowResult<ConditionVerdict> {
+    if condition.is_none() {
+        return Ok(ConditionVerdict::True);
+    }
+
+    // A guest's account is created together with the first order.
+    let written = all_written::<Customer>(decided)?.into_iter().find(|(id, _)| *id == order.account.0);
+    let own = OwnChanges { buyer: written.map(|(_, buyer)| Box::new(buyer)), ..OwnChanges::default() };
+
     let view = checkout.view()?;
     let rules = checkout.applied_rules()?;
-    Ok(Supply::of_view(&view, &rules, |supply| supply.verdict_of(automation, condition, order, checkout.now_ms))?)
+    Ok(Supply::of_view_with(&view, &rules, &own, |supply| {
+        supply.verdict_of(automation, condition, order, checkout.now_ms)
+    })?)
 }
 
 impl AutomationRunner<'_> {
@@ -121,11 +133,13 @@ impl AutomationRunner<'_> {
                     Some(_) => {}
                 }
             }
-            Action::Check => match verdict(checkout, &self.automation, step.condition.as_deref(), &self.order)? {
-                ConditionVerdict::True => {}
-                ConditionVerdict::False => return Ok(StepProgress::Ends(AutomationRunReason::ConditionFalse)),
-                ConditionVerdict::Failed => return Ok(StepProgress::Ends(AutomationRunReason::ConditionFailed)),
-            },
+            Action::Check => {
+                match verdict(checkout, &self.automation, step.condition.as_deref(), &self.order, decided)? {
+                    ConditionVerdict::True => {}
+                    ConditionVerdict::False => return Ok(StepProgress::Ends(AutomationRunReason::ConditionFalse)),
+                    ConditionVerdict::Failed => return Ok(StepProgress::Ends(AutomationRunReason::ConditionFailed)),
+                }
+            }
             Action::Hold => {
                 let reason = HoldReason::Automation(self.run.automation_id.uid());
                 let note = StaffNote { text: self.automation.name.clone(), author: String::new() };

@@ -63,7 +63,7 @@ pub(super) async fn start(
             let runs = documents::all_written::<AutomationRun>(decided)?.into_iter();
             started.extend(runs.filter(|(_, run)| run.order_id == order.id).map(|(_, run)| run.automation_id.uid()));
         }
-        while let Some(mut runner) = next_runner(checkout, before.as_deref(), &order, &started)? {
+        while let Some(mut runner) = next_runner(checkout, before.as_deref(), &order, &started, decided)? {
             match runner.advance(decided).await {
                 // The first steps of a run add nothing to the transaction before they are refused.
                 Err(Halt::Refuse(rejection, _)) => runner.fail(runner.refusal(&rejection)),
@@ -86,13 +86,14 @@ fn next_runner<'a>(
     before: Option<&Order>,
     order: &Arc<Order>,
     started: &[Uid],
+    decided: &Decided,
 ) -> FlowResult<Option<AutomationRunner<'a>>> {
     let rules = checkout.applied_rules()?;
     for (id, automation) in &rules.automations {
         if !automation.is_active() || started.contains(id) || !automation.is_triggered(before, order) {
             continue;
         }
-        let failure = match verdict(checkout, automation, automation.condition.as_deref(), order)? {
+        let failure = match verdict(checkout, automation, automation.condition.as_deref(), order, decided)? {
             ConditionVerdict::False => continue,
             ConditionVerdict::True => None,
             // In doubt, the order is held.
@@ -159,7 +160,7 @@ async fn attempt(
     decided.grants.rules = Some(checkout.lock_rules().await?.into());
     let order = Box::pin(add_step(checkout, run.order_id, OrderCommand::Use, &mut decided)).await?.before;
 
-    let automation = match automation_to_continue(checkout, &run, &order)? {
+    let automation = match automation_to_continue(checkout, &run, &order, &decided)? {
         Ok(automation) => automation,
         Err(reason) => {
             run.end(reason);
@@ -180,6 +181,7 @@ fn automation_to_continue(
     checkout: &Checkout<'_>,
     run: &AutomationRun,
     order: &Order,
+    decided: &Decided,
 ) -> FlowResult<Result<Arc<Automation>, AutomationRunReason>> {
     let buyer = checkout.view()?.content::<Customer>(order.account.0)?;
     if buyer.is_some_and(|buyer| buyer.erased_at.is_some()) {
@@ -201,8 +203,8 @@ fn automation_to_continue(
     for premise in run.premises(automation) {
         let is_own_doing = !run.steps.is_empty()
             && rules.conditions.get(premise).reads(&[VariableGroup::Order])
-            && verdict(checkout, automation, Some(premise), &left)? == ConditionVerdict::False;
-        match verdict(checkout, automation, Some(premise), order)? {
+            && verdict(checkout, automation, Some(premise), &left, decided)? == ConditionVerdict::False;
+        match verdict(checkout, automation, Some(premise), order, decided)? {
             ConditionVerdict::Failed => return Ok(Err(AutomationRunReason::ConditionFailed)),
             ConditionVerdict::False if !is_own_doing => return Ok(Err(AutomationRunReason::ConditionFalse)),
             ConditionVerdict::False | ConditionVerdict::True => {}

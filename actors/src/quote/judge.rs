@@ -18,6 +18,7 @@ use agora_domain::{
         Bill, BillLine, KeptLine, canonical_place, normal_postcode, overseas_code, place_codes, region_by_postcode,
     },
     purchase::{Purchase, TaxedBy},
+    shop::ShopLanguage,
 };
 use agora_storage::{Error, Result};
 use jiff::{Timestamp, civil::DateTime};
@@ -411,6 +412,8 @@ impl<'a> Judge<'a> {
             Of::Payment => Datum::text(order?.payment_method().map_or("", |method| method.as_str())),
             Of::OrderTags => Datum::List(order?.tags()),
             Of::Note => Datum::text(&order?.note),
+            Of::OrderEmail => Text(self.email_of(order?).unwrap_or_default().into()),
+            Of::Language => Text(self.language_of(order?).tag().to_owned().into()),
             Of::IsByBuyer => Boolean(order?.is_of_visitor()),
             Of::IsManual => Boolean(order?.manual_terms().is_some()),
             Of::IsAddition => Boolean(order?.adds_to().is_some()),
@@ -437,6 +440,21 @@ impl<'a> Judge<'a> {
             Of::Weekday => Integer(self.clock()?.weekday().to_monday_one_offset().into()),
             Of::Hour => Integer(self.clock()?.hour().into()),
         })
+    }
+
+    fn email_of(&self, order: &Order) -> Option<String> {
+        match &self.supply.own.buyer {
+            Some(buyer) => buyer.email.clone(),
+            None => self.read(self.supply.view.content::<Customer>(order.account.0))??.email,
+        }
+    }
+
+    fn language_of(&self, order: &Order) -> ShopLanguage {
+        let chosen = match &self.supply.own.buyer {
+            Some(buyer) => buyer.language,
+            None => self.read(self.supply.view.buyer_language(order)).flatten(),
+        };
+        chosen.unwrap_or(self.supply.rules.languages.own)
     }
 
     fn is_gift_card(&self, line: &JudgedLine<'_>) -> bool {

@@ -5,6 +5,7 @@ use std::{borrow::Cow, cell::RefCell, collections::BTreeMap, sync::Arc};
 
 use agora_domain::{
     AccountId, Change, DocumentEvent, Entity, QuotaEvent, Rejection, Sku, SkuEvent, SkuId, Uid,
+    buyers::Customer,
     catalogue::{Handling, UNLIMITED_UNITS},
     document::{DocumentBody, state::parse_body},
     pricing::{Agreement, Article, Coupon, RateAnswer, RateQuestion},
@@ -45,6 +46,8 @@ pub(crate) struct OwnChanges {
     pub(crate) agreement: Option<Arc<Agreement>>,
     /// The buyer's address, if the transaction creates the account, so that the rows lack it.
     pub(crate) new_guest_email: Option<String>,
+    /// Replaces the stored buyer of the order that an automation judges.
+    pub(crate) buyer: Option<Box<Customer>>,
 }
 
 impl OwnChanges {
@@ -129,8 +132,17 @@ impl<'a> Supply<'a> {
 
     /// Calls `read` with the supply in a view, on any node.
     pub(crate) fn of_view<T>(view: &ReadView, rules: &ShopRules, read: impl FnOnce(&Supply<'_>) -> T) -> T {
+        Supply::of_view_with(view, rules, &OwnChanges::default(), read)
+    }
+
+    pub(crate) fn of_view_with<T>(
+        view: &ReadView,
+        rules: &ShopRules,
+        own: &OwnChanges,
+        read: impl FnOnce(&Supply<'_>) -> T,
+    ) -> T {
         let items = SkuItems::default();
-        read(&Supply::new(view, rules, &OwnChanges::default(), &|sku| items.get(0, sku, || Ok(view))))
+        read(&Supply::new(view, rules, own, &|sku| items.get(0, sku, || Ok(view))))
     }
 
     /// Calls `read` with this supply and the buyer's own reservation for some items.

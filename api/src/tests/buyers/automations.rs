@@ -811,6 +811,19 @@ async fn conditions_read_what_the_order_stores() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn an_automation_reads_the_address_and_the_language_of_a_guest() {
+    let shop = AutomatedShop::start().await;
+    shop.amend("/api/v2/settings", json!({"language": "de"})).await;
+    shop.on("placed", Some("order.email is endingwith('@example.com') and order.language == 'de'"), &[tag("seen")])
+        .await;
+
+    let guest = Shopper::guest(&shop.bench).await;
+    guest.put(&shop.tea, 1).await;
+    let order = guest.check_out(as_guest()).await.expect(201);
+    assert_eq!(shop.read(&order).await["tags"], json!(["seen"]));
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_new_variable_waits_for_the_end_of_the_upgrade() {
     let bench = Bench::at_level(agora_domain::document::TERMS_LEVEL).await;
     let noted = || post(AUTOMATIONS, definition("paid", Some("order.note != ''"), &[tag("read")]));
