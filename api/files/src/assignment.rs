@@ -241,9 +241,7 @@ pub fn assign(
     let was_list_of_changes = mode == TableMode::Products && plan.without(&given, is_new).has_only_changes();
     let was_products = plan.without(&given, |at| has_later_name(columns, at)).allows(TableMode::Products);
     let former_price = plan.find(ColumnField::Price).filter(|_| was_products).map(|at| at + 1);
-    let may_have_cards = mode == TableMode::Customers && given.other_contents(columns) == Some(TableMode::GiftCards);
-    let balance =
-        if may_have_cards { given.named(columns, TableMode::GiftCards).find(ColumnField::Balance) } else { None };
+    let of_other_kinds = if mode == TableMode::Customers { given.columns_of_other_kinds(columns) } else { Vec::new() };
 
     let mut survey = Survey::new(columns, &plan, mode);
     for record in records.take(ROWS_MAX) {
@@ -284,7 +282,7 @@ pub fn assign(
             || plan.postponed.contains(at);
         !is_imported(*at)
             && !survey.samples[*at].is_empty()
-            && (is_of_format || mode == TableMode::Changes && is_of_products || balance == Some(*at))
+            && (is_of_format || mode == TableMode::Changes && is_of_products || of_other_kinds.contains(at))
     };
     let skipped = (0..columns.len()).filter(is_skipped).collect();
     columns.take_only(is_imported);
@@ -431,6 +429,17 @@ impl Assignment {
         let code = proposed.find(ColumnField::CardCode);
         let was_customers = plan.was_customers && code.is_some_and(|at| !record_columns::is_card_code(columns.key(at)));
         (Self { is_mode_open: true, was_customers, ..proposed }, other)
+    }
+
+    /// Returns the columns by which a table of customers could be one of gift cards, orders or parcels.
+    fn columns_of_other_kinds(&self, columns: &Columns) -> Vec<ColumnIndex> {
+        let may_have_cards = self.other_contents(columns) == Some(TableMode::GiftCards);
+        let balance = self.named(columns, TableMode::GiftCards).find(ColumnField::Balance).filter(|_| may_have_cards);
+
+        let orders = self.proposed(columns, TableMode::Orders);
+        let item = orders.find(ColumnField::Title).or(orders.find(ColumnField::Sku));
+        let item = item.filter(|_| orders.has(ColumnField::Quantity));
+        [balance, item, orders.find(ColumnField::TrackingNo)].into_iter().flatten().collect()
     }
 
     /// Returns the mode for reviews or for gift cards, if some columns are theirs. Both have e-mail addresses too.

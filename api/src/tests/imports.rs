@@ -311,7 +311,8 @@ async fn a_table_that_can_have_customers_needs_no_answer_in_a_shop_that_this_rel
     let import = bench.import("", "Code,Balance,Email\nC-1001,20.00,ada@example.com\n").await;
     assert_eq!((&import["kind"], counts(&import)), (&json!("CUSTOMERS"), [1, 0, 0, 0]));
     assert_eq!(bench.problems(&import).await[0]["code"], "COLUMN_SKIPPED");
-    assert_eq!(bench.import("", "Email,Product,Menge\nbo@example.com,Mug,2\n").await["kind"], "CUSTOMERS");
+    let import = bench.import("", "Email,Product,Menge\nbo@example.com,Mug,2\n").await;
+    assert_eq!([&import["kind"], &bench.problems(&import).await[0]["column"]], ["CUSTOMERS", "Product"]);
 
     let cards = "Gift card,Amount,Email\nABCD1234EFGH,20,cy@example.com\n";
     bench.write(start("?currency=CNY", cards)).await.problem(400, "VALIDATION_FAILED");
