@@ -104,7 +104,7 @@ async fn extend_validity(checkout: &Checkout<'_>, id: Uid, order: &Order, decide
     let valid_ms = if is_buyers_doing { lasted_ms.min(REFUND_VALID_MS) } else { REFUND_VALID_MS };
 
     let needed_ms = if order.is_paid() { valid_ms } else { 0 };
-    let is_extended = decided.changes.iter().any(|change| matches!(change, Change::Document(one, _) if *one == id));
+    let is_extended = documents::is_changed_in(decided, id);
     if is_extended || !card.is_some_and(|card| card.is_expired(checkout.now_ms + needed_ms)) {
         return Ok(());
     }

@@ -67,7 +67,8 @@ impl ReadView {
     /// Returns the orders that a card has paid, those with the largest payments first.
     pub(crate) fn orders_paid_by(&self, card: Uid) -> Result<Vec<OrderId>> {
         let list = AuditList::Object(card);
-        let (from, to) = (list.key(0, 0), list.key(u64::MAX, 0));
+        let from = list.key(0, 0);
+        let to = list.key(u64::MAX, 0);
         let changes = self.view.scan(Keyspace::Index, Bound::Included(&from), Bound::Included(&to), true);
         let indexes =
             changes.take(SCAN_MAX).map(|row| Ok(listed_place(&row?.0)?.0)).collect::<Result<BTreeSet<_>>>()?;
