@@ -24,6 +24,7 @@
 mod actions;
 mod cards;
 mod cases;
+mod codes;
 mod commissions;
 mod edits;
 mod errands;
@@ -41,6 +42,7 @@ mod rewards;
 mod run;
 mod shop;
 mod steps;
+mod wrong_imports;
 
 use std::{cell::Cell, collections::BTreeSet};
 

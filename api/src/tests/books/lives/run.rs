@@ -13,7 +13,7 @@ const LONG_RUN_STEPS: u64 = 100_000;
 const FAILED_SHOPS_MAX: usize = 50;
 /// One in this number of shops ends with a reading of its reports, which needs a thread.
 const SHOPS_PER_READING: u64 = 10;
-/// One in this number of seeds tries the limits and runs the errands, which need hashes of passwords.
+/// One in this number of seeds also opens the shops with a real clock, which need hashes of passwords.
 const SEEDS_PER_TRIAL: u64 = 20;
 
 /// The payment method of each life in a shop, or what else is special about it. Only the mock has disputes.
@@ -155,6 +155,8 @@ fn run_shops(progress: &Mutex<Progress>) {
             let mut of_errands = BTreeSet::new();
             if seed % SEEDS_PER_TRIAL == 1 && seed < markets::FIRST_SEED {
                 runtime(false).block_on(Box::pin(limits::try_limits(seed)));
+                runtime(false).block_on(Box::pin(codes::try_tricks(seed)));
+                runtime(false).block_on(Box::pin(wrong_imports::sell_and_undo(seed)));
                 of_errands = runtime(false).block_on(Box::pin(errands::run(seed)));
             }
             let (steps, succeeded) = runtime(true).block_on(Box::pin(live(seed)));
