@@ -7,7 +7,7 @@ use std::{
 };
 
 use agora_actors::{ReadView, read::BooksScan};
-use agora_storage::{Disk, DiskCipher, FileDisk, RowOptions, Rows, scrub};
+use agora_storage::{Disk, DiskCipher, FileDisk, HashPlace, RowOptions, Rows, scrub};
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -69,7 +69,7 @@ impl Drop for ScratchDir {
 
 impl ScratchRows {
     /// Removes what an interrupted use has left in `dir`.
-    pub fn create(dir: &Path) -> Result<Self> {
+    pub fn create(dir: &Path, hash_places: Vec<HashPlace>) -> Result<Self> {
         drop(ScratchDir(dir.to_owned()));
         let scratch = ScratchDir(dir.to_owned());
         let options = RowOptions {
@@ -81,6 +81,7 @@ impl ScratchRows {
             ..RowOptions::default()
         };
         let disk = FileDisk::new(dir, options)?;
+        disk.keys().encrypt_hashes(hash_places);
         disk.keys().protect(&[], DiskCipher::AesGcm)?;
         Ok(Self { rows: disk.create_rows(1)?, _disk: disk, _dir: scratch })
     }
@@ -91,11 +92,12 @@ impl DrillReport {
         &mut self,
         source: &BackupSource,
         dir: &Path,
+        hash_places: Vec<HashPlace>,
         reserve_bytes: u64,
         pace: Pace<'_>,
     ) -> Result<()> {
         require_space(dir, reserve_bytes.saturating_add(source.point().map_or(0, |point| point.backup.raw_bytes)))?;
-        let scratch = ScratchRows::create(dir)?;
+        let scratch = ScratchRows::create(dir, hash_places)?;
         let rows = &*scratch.rows;
         let replayed =
             source.replay(Arc::clone(&scratch.rows), &|| require_space(dir, reserve_bytes).and_then(|()| pace()))?;

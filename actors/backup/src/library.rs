@@ -211,7 +211,7 @@ impl BackupLibrary {
             }
             None => self.open(&report.backup),
         };
-        match source.and_then(|source| report.check(&source, dir, self.reserve_bytes, pace)) {
+        match source.and_then(|source| report.check(&source, dir, shop.hash_places(), self.reserve_bytes, pace)) {
             Err(ArchiveError::Damaged(problem)) => {
                 report.problems.push(problem);
                 report.is_damaged = true;

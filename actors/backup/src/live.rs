@@ -15,6 +15,11 @@ use crate::error::Result;
 pub type Pace<'a> = &'a dyn Fn() -> Result<()>;
 
 pub trait LiveShop {
+    /// Returns the hashes that a drill encrypts in the keys of its rows.
+    fn hash_places(&self) -> Vec<agora_storage::HashPlace> {
+        Vec::new()
+    }
+
     fn cluster(&self) -> String;
 
     fn lineage(&self) -> u128;

@@ -33,7 +33,8 @@ pub fn source(backup: &str, config: Option<&Config>) -> anyhow::Result<BackupSou
 pub fn open(backup: &str, config: Option<&Config>) -> anyhow::Result<ScratchRows> {
     let source = source(backup, config)?;
     let dir = std::env::temp_dir().join(format!("agora-backup-{}", crate::setup::init::random_hex(16)?));
-    let scratch = ScratchRows::create(&dir).context("cannot make a temporary directory: set TMPDIR")?;
+    let scratch = ScratchRows::create(&dir, agora_api::guessable_hashes())
+        .context("cannot make a temporary directory: set TMPDIR")?;
     source.replay(scratch.rows.clone(), &|| Ok(())).with_context(|| format!("backup {backup}"))?;
     Ok(scratch)
 }

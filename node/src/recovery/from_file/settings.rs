@@ -83,7 +83,7 @@ pub fn recorded(rows: &dyn Rows, source: &BackupSource) -> anyhow::Result<Shared
 /// Replays the whole archive in a temporary directory within `data_dir`.
 pub fn latest(store: &Repository, data_dir: &Path) -> anyhow::Result<SharedValues> {
     let source = BackupSource::Point(Box::new(store.plan(None, RestoreTarget::Latest)?));
-    let scratch = ScratchRows::create(&data_dir.join("drill"))?;
+    let scratch = ScratchRows::create(&data_dir.join("drill"), agora_api::guessable_hashes())?;
     source.replay(scratch.rows.clone(), &|| Ok(()))?;
     recorded(&*scratch.rows, &source)
 }

@@ -322,6 +322,10 @@ impl BackupWorker {
 }
 
 impl LiveShop for BackupWorker {
+    fn hash_places(&self) -> Vec<agora_storage::HashPlace> {
+        crate::keys::guessable_hashes()
+    }
+
     fn cluster(&self) -> String {
         self.api.status().cluster
     }
