@@ -28,8 +28,10 @@ struct WatchedOrder {
 
 pub(super) async fn try_tricks(seed: u64) {
     let mut order = WatchedOrder::pay(seed).await;
-    for _ in 0..2 {
-        let mut tricks = vec![Trick::Redirect, Trick::Resend, Trick::CopyLink, Trick::RefundToCard, Trick::AwaitCoupon];
+    // A changed address hides the codes from every link, so the first round has none.
+    for redirect in [None, Some(Trick::Redirect)] {
+        let mut tricks = vec![Trick::Resend, Trick::CopyLink, Trick::RefundToCard, Trick::AwaitCoupon];
+        tricks.extend(redirect);
         while !tricks.is_empty() {
             let trick = tricks.remove(order.dice.below(tricks.len()));
             order.play(trick).await;
@@ -118,10 +120,10 @@ impl WatchedOrder {
         page["data"].as_array().unwrap().clone()
     }
 
-    /// Returns her answers, her mail, the feed, and what the tokens in these show.
+    /// Returns her answers, her mail, the unmasked feed of carts, and what the tokens in these show.
     async fn known_to_manager(&self) -> String {
         let mut known = self.answers.clone();
-        known += &self.read_as(&self.manager, "changes?limit=200&types=buyers.cart.*").await.to_string();
+        known += &self.read_as(SHOP_KEY, "changes?limit=200&types=buyers.cart.*").await.to_string();
         let is_hers = |message: &&Value| message["recipient"] == OWN_MAILBOX && message["status"] == "SENT";
         for message in self.messages().await.iter().filter(is_hers) {
             known += &self.read_as(SHOP_KEY, &format!("notifications/{}", text(&message["id"]))).await.to_string();
