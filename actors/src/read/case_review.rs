@@ -7,13 +7,13 @@ use std::{
 };
 
 use agora_domain::{
-    AccountId, Order, SkuId, Uid,
+    AccountId, Money, Order, SkuId, Uid,
     aftersales::{Aftersale, CaseContext, CaseFlag, KeptUnits, UnitsFate},
     buyers::CustomerLevels,
     document::{AUDIT_LEVEL, DocumentBody, TERMS_LEVEL},
     id::PrefixedId,
     payments::RefundStatus,
-    pricing::{Article, Bill, RuleSet},
+    pricing::{Article, Bill, KeptLine, RuleSet},
 };
 use agora_storage::Result;
 
@@ -90,20 +90,45 @@ impl ReadView {
     fn leaves_shortfall(&self, first: &Order, units: &[KeptUnits], rules: &ShopRules) -> Result<bool> {
         let has_pending = units.iter().any(|kept| kept.fate == UnitsFate::Pending);
         for keeps_pending in [false].into_iter().chain(has_pending.then_some(true)) {
-            let has = |fate: UnitsFate| keeps_pending || fate != UnitsFate::Pending;
-            let kept = KeptUnits::lines(first, units, |fate| has(fate) && fate != UnitsFate::Compensated);
-
-            // A refund of units withholds the price of gifts and free units, but knows only refunded units.
-            let unrefunded = KeptUnits::lines(first, units, has);
-            let of_line = |id: u32| unrefunded.iter().filter(|line| line.line_id == id).map(|line| line.quantity).sum();
-            let withheld_minor = first.owed_for_benefits(of_line);
-
-            let lacks_money = self.shortfall_minor(rules, first, &kept, withheld_minor)? != Some(0);
+            let (kept, minor) = self.kept_with_shortfall(first, units, keeps_pending, rules)?;
+            let lacks_money = minor != Some(0);
             if lacks_money || self.broken_rule(rules, first, &first.sold_lines(), &kept)?.is_some() {
                 return Ok(true);
             }
         }
         Ok(false)
+    }
+
+    fn kept_with_shortfall(
+        &self,
+        first: &Order,
+        units: &[KeptUnits],
+        keeps_pending: bool,
+        rules: &ShopRules,
+    ) -> Result<(Vec<KeptLine>, Option<i64>)> {
+        let has = |fate: UnitsFate| keeps_pending || fate != UnitsFate::Pending;
+        let kept = KeptUnits::lines(first, units, |fate| has(fate) && fate != UnitsFate::Compensated);
+
+        // A refund of units withholds the price of gifts and free units, but knows only refunded units.
+        let unrefunded = KeptUnits::lines(first, units, has);
+        let of_line = |id: u32| unrefunded.iter().filter(|line| line.line_id == id).map(|line| line.quantity).sum();
+        let minor = self.shortfall_minor(rules, first, &kept, first.owed_for_benefits(of_line))?;
+        Ok((kept, minor))
+    }
+
+    /// Returns what staff give away if they grant all open cases of a purchase, if that is known.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn kept_benefit(&self, id: Uid, case: &Aftersale, rules: &ShopRules) -> Result<Option<Money>> {
+        if !case.is_unsettled() || !case.flags.contains(&CaseFlag::ThresholdLost) {
+            return Ok(None);
+        }
+
+        let orders = self.order_with_originals(case.order_id)?;
+        let Some(first) = orders.last() else { return Ok(None) };
+        let (_, minor) = self.kept_with_shortfall(first, &self.kept_units(id, case, &orders)?, false, rules)?;
+        Ok(minor.filter(|minor| *minor > 0).map(|minor| Money::new(minor, first.total.currency)))
     }
 
     pub(crate) fn review_level(&self, case: &mut Aftersale, orders: &[Arc<Order>], rules: &RuleSet) -> Result<()> {

@@ -37,6 +37,7 @@ async fn cancelling_the_filler_for_a_threshold_needs_a_person() {
         bought.pay().await;
         let case = bought.open("REFUND_ONLY", json!({"lines": units(returned)})).await.read().await;
         check_fields(&case, json!({"status": status, "flags": flags}));
+        assert_eq!(case["kept_benefit"], if status == "REQUESTED" { money(5_000) } else { Value::Null });
     }
 }
 

@@ -123,6 +123,11 @@ fn show(call: &Call, view: &ReadView, mut case: Aftersale, document: &Document) 
         paid_out = view.paid_out_commission(document.id, &case, &orders, call.api.shop.rules()?.pricing.set())?;
     }
 
+    let mut kept_benefit = None;
+    if call.caller.account.is_none() {
+        kept_benefit = view.kept_benefit(document.id, &case, &*call.api.shop.rules()?)?;
+    }
+
     let order = view.order(case.order_id)?;
     let is_personalised = |id: &u32| order.as_ref().is_some_and(|order| order.is_personalised(*id));
     let personalised_line_ids = Vec::from_iter(case.lines.iter().map(|line| line.line_id).filter(is_personalised));
@@ -130,6 +135,7 @@ fn show(call: &Call, view: &ReadView, mut case: Aftersale, document: &Document) 
     let expected_by = case.expected_by(&view.aftersale_settings()?);
     let mut shown = CaseView::new(call, view, &approval_rules(call, view)?, case, document, document.index)?;
     shown.expected_by = expected_by;
+    shown.kept_benefit = kept_benefit.map(Into::into);
     shown.personalised_line_ids = personalised_line_ids;
     shown.commission_paid_out = paid_out.map(|commission| commission.amount.into());
     shown.commission_unrecoverable = paid_out.map(|commission| commission.unrecoverable.into());

@@ -46,6 +46,9 @@ pub struct CaseView {
     /// The part of `commission_paid_out` that is not set off, so that agents will owe it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub commission_unrecoverable: Option<MoneyView>,
+    /// With `THRESHOLD_LOST`, how much more the kept goods would have cost alone. Only in reads of an undecided case by staff.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub kept_benefit: Option<MoneyView>,
     /// The lines that were made for the buyer. The order has their values. Only in reads, and absent without any.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub personalised_line_ids: Vec<u32>,
@@ -91,6 +94,7 @@ impl CaseView {
             expected_by: None,
             personalised_line_ids: Vec::new(),
             commission_paid_out: None,
+            kept_benefit: None,
             commission_unrecoverable: None,
             replacement_order_no: case.replacement_order_id.map(OrderId::number),
             replacement_order_token: of_guest
