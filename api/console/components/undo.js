@@ -57,7 +57,7 @@ const commonReasonOf = ({ reason, kind, fields }) =>
         : t('Ordered since, and so only taken off sale. Correct price and stock, and put them on sale again.'),
     IN_USE: t('Still in use, and so not removed. If a later import uses them, undo that one first.'),
     COUNTED: t('Counted or imported again since. The later stock stays.'),
-    SOLD: t('Some of the imported units are sold or reserved. Check the stock and the open orders.'),
+    SOLD: t('Some of the imported units are sold or reserved. The others are taken back. Check the stock and the open orders.'),
     SHIPPED: t('These orders stay shipped, without a tracking number. Import the right numbers.'),
     OPTED_OUT: t('The file says that they refuse marketing, and that stays.'),
     REFUSED: t('The earlier state is no longer possible. Open them, and correct them.'),
@@ -81,12 +81,12 @@ export function UndoButton({ path, job: { created_at, undo }, size }) {
     <${Button} icon="undo-2" size=${size} onClick=${() => setOpen(true)}>
       ${undo ? t('Undo the rest') : t('Undo')}
     <//>
-    ${isOpen && html`<${UndoDialog} path=${path} onClose=${() => setOpen(false)} />`}
+    ${isOpen && html`<${UndoDialog} path=${path} isRest=${!!undo} onClose=${() => setOpen(false)} />`}
   `;
 }
 
-/** @param {{ path: string, onClose: () => void }} props */
-function UndoDialog({ path, onClose }) {
+/** @param {{ path: string, isRest: boolean, onClose: () => void }} props */
+function UndoDialog({ path, isRest, onClose }) {
   const [preview, setPreview] = useState(/** @type {Preview | null} */ (null));
   const [fault, setFault] = useState(/** @type {unknown} */ (null));
   const { busy, problem, run } = useWrite(onClose);
@@ -100,18 +100,22 @@ function UndoDialog({ path, onClose }) {
       title=${t('Undo these changes?')}
       note=${t('Later orders, stock movements and edits stay.')}
       verb=${t('Undo')}
-      ready=${!!preview?.effects.length}
+      ready=${!!preview && (isRest || preview.effects.length > 0)}
       onRun=${() => run(() => send('POST', `${path}/undo`, {}))}
       problem=${problem ?? fault}
       ...${{ busy, onClose }}>
-      ${preview ? html`<${Effects} of=${preview} />` : !fault && html`<${Loading} rows=${3} />`}
+      ${preview ? html`<${Effects} of=${preview} isRest=${isRest} />` : !fault && html`<${Loading} rows=${3} />`}
     <//>
   `;
 }
 
-/** @param {{ of: Preview }} props */
-function Effects({ of: { effects, conflicts } }) {
-  if (!effects.length) return html`<p>${t('There is nothing to undo.')}</p>`;
+/** @param {{ of: Preview, isRest: boolean }} props */
+function Effects({ of: { effects, conflicts }, isRest }) {
+  if (!effects.length)
+    return html`<p>${isRest ? t('The rest has been settled since. Confirm to complete the undo.') : t('There is nothing to undo.')}</p>`;
+
+  const partial = html`<${Conflicts} of=${conflicts} count=${effects.reduce((sum, one) => sum + one.conflicts, 0)} />`;
+  if (effects.every(one => !one.removed && !one.restored)) return partial;
   return html`
     <table class="table bulk-preview" data-plain>
       <thead>
@@ -132,7 +136,7 @@ function Effects({ of: { effects, conflicts } }) {
         `)}
       </tbody>
     </table>
-    <${Conflicts} of=${conflicts} count=${effects.reduce((sum, one) => sum + one.conflicts, 0)} />
+    ${partial}
   `;
 }
 

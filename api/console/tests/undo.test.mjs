@@ -76,12 +76,21 @@ test('units that were ordered but never existed are a task until the stock is se
   await undo();
   await status.getByText('Partly undone').waitFor();
 
+  const importPage = page.url();
   await open('/');
   await page.getByRole('link', { name: 'oversold variant' }).click();
   const warning = page.getByText('13 units from an undone import were ordered, but do not exist.');
   await warning.waitFor();
   await assertAccessible('a variant with missing units');
 
+  await open(`/orders/${order.order_no}`);
+  const ofOrder = page.getByText('is ordered than exists');
+  await ofOrder.waitFor();
   await api('POST', `/orders/${order.order_no}/cancel`, {});
-  await warning.waitFor({ state: 'hidden' });
+  await ofOrder.waitFor({ state: 'hidden' });
+
+  await page.goto(importPage);
+  await page.getByRole('button', { name: 'Undo the rest' }).click();
+  await undo();
+  await status.getByText('Undone', { exact: true }).waitFor();
 });

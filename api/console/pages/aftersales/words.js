@@ -63,11 +63,19 @@ const commissionText = ({ commission_paid_out: paid, commission_unrecoverable: l
   lost &&
   t('Withdrawn: {paid}. Left as the agent’s debt after this case: {lost}.', { paid: money(paid), lost: money(lost) });
 
+/** @param {Case} one @returns {Record<string, string | undefined>} */
+const flagDetails = one => ({
+  COMMISSION_PAID_OUT: commissionText(one),
+  THRESHOLD_LOST:
+    one.kept_benefit &&
+    t('Ordered alone, they would have cost {amount} more. If you approve, you give that away.', {
+      amount: money(one.kept_benefit),
+    }),
+});
+
 /** @param {Case} one */
 export const flagBanner = one =>
-  one.flags.map(flag => html`
-    <${Banner} key=${flag} tone="warn" text=${flagTexts()[flag]} detail=${flag === 'COMMISSION_PAID_OUT' && commissionText(one)} />
-  `);
+  one.flags.map(flag => html`<${Banner} key=${flag} tone="warn" text=${flagTexts()[flag]} detail=${flagDetails(one)[flag]} />`);
 
 /** Says why a step is missing, and who can take it. @returns {Record<string, string>} */
 export const obstacleTexts = () => ({

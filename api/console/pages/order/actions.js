@@ -352,7 +352,7 @@ function actions(order, onShipped, needsNoParcel, methods) {
           : t('Its stock is released, and a payment goes back the way it came. This cannot be undone.'),
       initial: keepsDeposit ? { refund_deposit: !order.deposit_kept_on_cancel } : {},
       form: field => html`
-        <${Text} autofocus ...${field('reason', t('Reason'))} />
+        <${Text} autofocus ...${field('reason', t('Reason'))} help=${t('The buyer sees this.')} />
         <${PersonalisedHint} order=${order} />
         ${keepsDeposit && html`
           <${Check}

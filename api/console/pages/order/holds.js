@@ -1,6 +1,6 @@
 // Why an order is on hold, and the decision about each of its open shortfalls.
 
-import { send } from '../../lib/api.js';
+import { send, useResource } from '../../lib/api.js';
 import { money } from '../../../browser/lib/format.js';
 import { t } from '../../../browser/lib/i18n.js';
 import { href } from '../../../browser/lib/router.js';
@@ -43,10 +43,32 @@ export function HoldNotices({ order }) {
         detail=${reasons.join('\n')}
       />
     `}
+    <${MissingUnits} order=${order} />
     ${open.map(one => html`
       <${OpenShortfall} key=${one.id} order=${order} shortfall=${one} />
     `)}
   `;
+}
+
+/** Any of the orders of an oversold variant can be the one to cancel, so none is held. @param {{ order: Order }} props */
+function MissingUnits({ order }) {
+  /** @type {{ sku_id: string }[]} */
+  const missing = useResource(may('settings:read') && '/reports/tasks').data?.stock_shortfalls ?? [];
+  const lines = order.lines.filter(line => line.unshipped_quantity && missing.some(one => one.sku_id === line.sku_id));
+  const isOpen = !['CANCELLED', 'REFUNDING', 'REFUNDED'].includes(order.status);
+  return (
+    isOpen &&
+    lines.map(line => html`
+      <${Banner}
+        key=${line.line_id}
+        tone="warn"
+        text=${t('More of “{name}” is ordered than exists. Check that before you ship.', { name: line.name })}>
+        <a class="nowrap" href=${href(`/stock/${line.sku_id}`)}>
+          ${t('Stock')}
+        </a>
+      <//>
+    `)
+  );
 }
 
 /** @param {{ order: Order, shortfall: Shortfall }} props */
@@ -65,7 +87,7 @@ function OpenShortfall({ order, shortfall }) {
             </a>
           </p>
         `}
-        ${cause === 'GIFT_CARD' && html`<p class="small dim">${t('If you win the dispute, this ends by itself.')}</p>`}
+        ${cause === 'GIFT_CARD' && html`<p class="small dim">${t('If that money comes back, this ends by itself.')}</p>`}
         ${!stopsGoods && html`
           <p class="small dim">${t('Nothing is left to ship. This stays among your tasks until you accept it.')}</p>
         `}

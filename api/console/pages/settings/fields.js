@@ -1,6 +1,6 @@
 // The definitions of own fields.
 
-import { send, useList } from '../../lib/api.js';
+import { send, useList, useResource } from '../../lib/api.js';
 import { allCurrencies } from '../../lib/currencies.js';
 import { home } from '../../../browser/lib/format.js';
 import { shopLanguages, t } from '../../../browser/lib/i18n.js';
@@ -13,7 +13,7 @@ import { AddButton, Minor, Optional } from '../../components/inputs.js';
 import { OwnFieldInput, valueIn } from '../../../browser/components/own-field.js';
 import { Card, UnloadedCard } from '../../components/page.js';
 import { SkuFinder, SkuLabel, useSkus } from '../../components/skus.js';
-import { Empty } from '../../components/state.js';
+import { Banner, Empty } from '../../components/state.js';
 import { useShopLanguages } from '../../components/translations.js';
 import { ConditionEditor } from '../conditions/editor.js';
 import { SettingsPage } from './frame.js';
@@ -265,6 +265,7 @@ function Surcharge({ currency, value = '', onInput, ...more }) {
 /** @param {Bound} props */
 function Fee({ label, value, onInput, fault }) {
   const sku = useSkus(value ? [value] : [])[value];
+  const isOffSale = useResource(value && `/skus/${value}`).data?.sellable === false;
   const pick = (/** @type {import('../../../browser/types').StockLevel} */ one) => onInput(one.sku_id);
 
   return html`
@@ -281,6 +282,9 @@ function Fee({ label, value, onInput, fault }) {
           />
         </li>
       </ul>
+    `}
+    ${value && isOffSale && html`
+      <${Banner} tone="warn" text=${t('This product is not on sale, so buyers don’t see the field. Publish it.')} />
     `}
     <p class="small dim">
       ${t(

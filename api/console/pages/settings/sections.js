@@ -49,7 +49,7 @@ const topics = () => [
     ['/settings/shipping', t('Shipping'), t('shipping fees, delivery, free shipping, zones')],
     ['/settings/carriers', t('Carriers'), t('tracking, labels, parcels, couriers, DHL, UPS')],
     ['/settings/locations', t('Locations'), t('warehouses, sender’s address')],
-    ['/settings/aftersales', t('After-sales'), t('returns, return address, exchanges')],
+    ['/settings/aftersales', t('After-sales'), t('returns, return address, exchanges, possible losses')],
   ],
   [
     t('Tax and law'),

@@ -58,6 +58,10 @@ const labels = () => ({
 
 /** The protections that need a step of the merchant. @returns {Record<string, string>} */
 const cautions = () => ({
+  card_sales_limited: t(
+    'If a program confirms your transfers, first set “Wallet credits without approval, per day”. Otherwise it can confirm no order with gift cards.',
+  ),
+  shortfalls_held: t('If a warehouse ships for you, check that its program notices orders on hold.'),
   wechat_payouts_limited: t('¥200 a transfer and ¥2,000 per agent and day, unless you have entered others.'),
   debts_set_off: t(
     'Against refunds of their own orders, and against withdrawals to their wallets. Say so in your terms for agents.',
