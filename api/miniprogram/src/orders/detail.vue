@@ -109,7 +109,7 @@ const move = (address: Address) =>
     <template v-if="page.data && order">
       <view class="hero row">
         <view class="grow">
-          <view class="headline">{{ standingOf(order).label }}</view>
+          <view class="headline">{{ standingOf(order, page.data.refunds).label }}</view>
           <view v-if="isDue(order) && payBy && !order.replaces">
             <view>
               {{ t('Time remaining') }}
@@ -117,7 +117,7 @@ const move = (address: Address) =>
             </view>
             <view>{{ t('Unpaid orders are then cancelled') }}</view>
           </view>
-          <view v-else>{{ standingOf(order).text }}</view>
+          <view v-else>{{ standingOf(order, page.data.refunds).text }}</view>
         </view>
         <view class="icon figure" :class="standingOf(order).icon" />
       </view>

@@ -1,6 +1,6 @@
 // The status of orders and parcels in the words of a buyer.
 
-import type { Order, OrderLine, OrderStatus, TrackingStatus } from '@sdk';
+import type { Order, OrderLine, OrderStatus, Refund, TrackingStatus } from '@sdk';
 import { labelled, t, withSemicolons } from '@/lib/texts';
 
 type Standing = { label: string; text: string; icon: string };
@@ -46,9 +46,17 @@ export const isDue = (order: Order): boolean =>
 export const hasShipped = (order: Order): boolean => order.fulfilment_status !== 'UNFULFILLED';
 export const hasOpenCase = (order: Order): boolean => !!order.aftersales?.some(one => one.open);
 
-export function standingOf(order: Order): Standing {
+/** Only the `wholeRefunds` have a cause, unlike the order's own entries. */
+export function standingOf(order: Order, wholeRefunds: Refund[] = []): Standing {
   const { status, refunds, lines, history } = order;
   const all = standings();
+  if (wholeRefunds.length && wholeRefunds.every(one => one.cause === 'CHARGEBACK' && one.status === 'SUCCEEDED'))
+    all.REFUNDED = {
+      ...all.REFUNDED,
+      label: t('Charged back'),
+      text: t('Your bank or payment provider has returned this money to you.'),
+    };
+
   // Such an order keeps its status while the shop keeps the shipping fee.
   const keepsNothing = lines.every(
     line => line.gift || line.quantity <= (line.refunded_quantity ?? 0) + (line.removed_quantity ?? 0),

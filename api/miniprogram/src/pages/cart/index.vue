@@ -37,7 +37,10 @@ const partQuote = usePreview(
   () => (page.data && !isWhole.value && ticked.value.length ? { items: ticked.value.map(itemOf) } : undefined),
   body => call('POST /quotes', { body }),
 );
-const totals = computed(() => (isWhole.value ? cart.value?.quote : partQuote.data)?.totals);
+const quote = computed(() => (isWhole.value ? cart.value?.quote : partQuote.data));
+const totals = computed(() => quote.value?.totals);
+/** The quote has the ticked lines, then their fees, then gifts. */
+const fees = computed(() => quote.value?.lines.slice(ticked.value.length).filter(line => !line.gift) ?? []);
 const warnings = computed(() => warningsOf(cart.value));
 const units = computed(() => ticked.value.reduce((sum, line) => sum + line.quantity, 0));
 const isAllTicked = computed(() => units.value > 0 && lines.value.every(line => line.isTicked || !line.sellable));
@@ -93,6 +96,11 @@ const checkOut = () => (units.value ? change(buyTicked) : toast(t('Select items 
             <text class="dim" @click="count(line, 0)">{{ t('Delete') }}</text>
           </view>
         </view>
+      </view>
+      <view v-for="fee in fees" :key="fee.sku_id" class="card">
+        <GoodsLine :name="fee.name" :picture="fee.picture" :price="fee.unit_price">
+          <text class="dim">× {{ fee.quantity }}</text>
+        </GoodsLine>
       </view>
       <view class="bar">
         <view class="row" @click="setTicked(() => !isAllTicked)">
