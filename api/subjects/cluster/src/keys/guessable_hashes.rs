@@ -8,6 +8,7 @@ use agora_domain::{
     aftersales::OrderRevocation,
     buyers::{Customer, PastOrder, PastOrderList, Subscriber},
     document::{DocumentBody, ListKey},
+    people::{Staff, StaffIdentity},
     reviews::Review,
 };
 use agora_storage::{HashPlace, Keyspace};
@@ -36,6 +37,7 @@ pub fn guessable_hashes() -> Vec<HashPlace> {
         values_of::<RestockRequest>(RestockRequest::of_mailbox(Uid(0))),
         values_of::<Review>(Review::of_mailbox("")),
         values_of::<OrderRevocation>(OrderRevocation::of_mailbox("")),
+        values_of::<Staff>(StaffIdentity { issuer: String::new(), subject: String::new() }.list_key()),
         values_of::<Subscriber>(Subscriber::with_email("")),
         HashPlace { hash_bytes: PastOrderList::HASH_BYTES, ..values_of::<PastOrder>(PastOrderList::TERMS) },
     ]
