@@ -279,7 +279,7 @@ impl ConditionVariable {
     /// Whether it is read from the catalogue or the customer, and not from the order.
     pub fn changes_after_order(&self) -> bool {
         match self.source {
-            VariableSource::Weight => true,
+            VariableSource::Weight | VariableSource::OrderEmail | VariableSource::Language => true,
             VariableSource::Sku | VariableSource::IsNew => false,
             _ => matches!(self.group, VariableGroup::Goods | VariableGroup::Customer),
         }
