@@ -51,6 +51,12 @@ pub(crate) fn documents_between(
     view.scan(Keyspace::Index, Bound::Included(&from), Bound::Excluded(&to), false).map(|row| document_id(&row?.0))
 }
 
+/// Returns the bytes that precede the value in the keys of a list's index rows.
+pub fn list_prefix(kind: u16, list: u8) -> Vec<u8> {
+    let key = schema::document_list(kind, ListKey { list, value: 0 }, Uid(0));
+    key[..key.len() - 2 * size_of::<Uid>()].to_vec()
+}
+
 fn document_id(row_key: &[u8]) -> Result<Uid> {
     schema::tail_id(row_key).map(Uid).ok_or_else(|| Error::corrupt("an index row without a document"))
 }

@@ -101,6 +101,7 @@ pub use agora_domain as domain;
 pub use agora_raft::{BoxFuture, JOURNAL_WAIT_MAX, Member, MembershipError, RaftConfig, StartError, World};
 pub use blocking::{block_in_place, spawn_blocking};
 pub use config::ShopConfig;
+pub use document_lists::list_prefix;
 pub use feed_reader::FeedReader;
 pub use jobs::{Job, JobResult};
 pub use leader_services::LeaderService;

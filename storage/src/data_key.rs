@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     codec,
     error::{Error, Result},
-    hash_places::HashPlace,
+    keyspaces::HashPlace,
 };
 
 const TAG_BYTES: usize = 16;

@@ -17,7 +17,7 @@ use crate::{
     data_key::{DataKey, DiskCipher, KeyMaterial},
     dir_sync::replace_file,
     error::{Error, Result},
-    hash_places::HashPlace,
+    keyspaces::HashPlace,
 };
 
 /// The name begins like the log's, so the file is moved with it.

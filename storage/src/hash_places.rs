@@ -17,8 +17,6 @@ use std::{
     },
 };
 
-use serde::{Deserialize, Serialize};
-
 use crate::{
     data_key::{DataKey, SEAL_BYTES},
     error::Result,
@@ -32,14 +30,6 @@ const SORTED_ROWS_MAX: usize = if cfg!(test) { 3 } else { 65_536 };
 
 pub(crate) type KeyRange = (Bound<Vec<u8>>, Bound<Vec<u8>>);
 pub(crate) type RowScan<'a> = Box<dyn Iterator<Item = Result<Row>> + 'a>;
-
-/// The keys in which a prefix is followed by a hash that can be guessed. No prefix may begin with another.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct HashPlace {
-    pub keyspace: Keyspace,
-    pub prefix: Vec<u8>,
-    pub hash_bytes: usize,
-}
 
 /// Converts between the keys of one keyspace and their stored form.
 #[derive(Clone, Copy)]
@@ -198,7 +188,7 @@ mod tests {
     use proptest::{collection, prelude::*, sample};
 
     use super::*;
-    use crate::DiskCipher;
+    use crate::{DiskCipher, HashPlace};
 
     fn data_key() -> DataKey {
         let place = |first: u8| HashPlace { keyspace: Keyspace::Index, prefix: vec![first], hash_bytes: 3 };

@@ -57,6 +57,14 @@ impl Keyspace {
     }
 }
 
+/// The keys in which a prefix is followed by a hash that can be guessed. No prefix may begin with another.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HashPlace {
+    pub keyspace: Keyspace,
+    pub prefix: Vec<u8>,
+    pub hash_bytes: usize,
+}
+
 /// The schema of the row store: one field per keyspace, with the layout of its keys. `T` is what a
 /// store keeps per keyspace, such as a handle or a map. Numbers in keys are big-endian, so that
 /// keys sort by value.

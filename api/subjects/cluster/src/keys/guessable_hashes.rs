@@ -1,8 +1,8 @@
 //! The keys of rows that have the hash of an e-mail address, a telephone number, a name or a network.
 //! An encrypted node encrypts these hashes too.
 
+use agora_actors::list_prefix;
 use agora_api_base::kinds::{CartReminder, Enquiry, RestockRequest};
-use agora_apply::schema;
 use agora_domain::{
     Kind, Uid,
     aftersales::OrderRevocation,
@@ -20,9 +20,7 @@ fn ids_of(kind: Kind) -> HashPlace {
 }
 
 fn values_of<B: DocumentBody>(ListKey { list, .. }: ListKey) -> HashPlace {
-    let key = schema::document_list(B::KIND.number, ListKey { list, value: 0 }, Uid(0));
-    let prefix = key[..key.len() - 2 * ID_BYTES].to_vec();
-    HashPlace { keyspace: Keyspace::Index, prefix, hash_bytes: ID_BYTES }
+    HashPlace { keyspace: Keyspace::Index, prefix: list_prefix(B::KIND.number, list), hash_bytes: ID_BYTES }
 }
 
 /// A change of this list makes every encrypted node rewrite its files.
