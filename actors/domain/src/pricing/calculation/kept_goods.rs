@@ -133,8 +133,7 @@ impl Agreement {
             None => edit.gift_parcel_minor(bill, &gifts, availability),
         };
         let stated_shipping_minor = self.fee_gap_minor(bill, fee_minor);
-        let fee_ppm = bill.shipping.as_ref().map_or(0, |fee| fee.tax_rate_ppm);
-        let shipping_minor = with_tax(bill, fee_ppm, stated_shipping_minor);
+        let shipping_minor = taxed_fee_gap_minor(bill, alone.as_ref(), stated_shipping_minor);
         Some(PriceGap { goods_minor, shipping_minor, stated_shipping_minor })
     }
 
@@ -250,6 +249,19 @@ impl EditPricing<'_> {
         let [place, _] = self.places();
         self.rules.set().delivery_fee_minor(self.basket.shipping_method, &parcel, nothing, place).unwrap_or(0)
     }
+}
+
+/// Another fee has the rate of the kept goods, if its tax follows them.
+fn taxed_fee_gap_minor(bill: &Bill, alone: Option<&Bill>, stated_minor: i64) -> i64 {
+    if stated_minor == 0 {
+        return 0;
+    }
+
+    let rate_of = |bill: &Bill| bill.shipping.as_ref().map(|fee| fee.tax_rate_ppm);
+    let old_ppm = rate_of(bill).unwrap_or(0);
+    let new_ppm = alone.and_then(rate_of).unwrap_or(old_ppm);
+    let old_minor = bill.shipping_minor();
+    with_tax(bill, new_ppm, old_minor + stated_minor) - with_tax(bill, old_ppm, old_minor)
 }
 
 fn with_tax(bill: &Bill, rate_ppm: u32, minor: i64) -> i64 {

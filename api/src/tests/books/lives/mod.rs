@@ -107,6 +107,7 @@ struct RandomShop {
     shipping_template: String,
     offers: Vec<String>,
     engraving: Option<String>,
+    engraving_fee: Option<String>,
 }
 
 /// One purchase: its first order, with that order's replacements and additions.

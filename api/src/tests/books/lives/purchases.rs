@@ -16,7 +16,12 @@ impl RandomShop {
 
         let mut lines = Vec::from_iter(skus.iter().map(|sku| json!({"sku_id": sku, "quantity": 1 + self.below(2)})));
         if self.engraving.is_some() {
-            let engraved = merge([self.pick(&lines), json!({"fields": {"engraving": "Ada"}})]);
+            let mut engraved = merge([self.pick(&lines), json!({"fields": {"engraving": "Ada"}})]);
+            // A kept fee counts towards promotions, so it is a line of the quoted basket.
+            if let Some(fee) = &self.engraving_fee {
+                engraved["quantity"] = json!(1);
+                lines.push(json!({"sku_id": fee, "quantity": 1}));
+            }
             lines.insert(self.below(lines.len()), engraved);
         }
         lines

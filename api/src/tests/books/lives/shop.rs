@@ -109,10 +109,10 @@ impl RandomShop {
         let reviewer = new_reviewer(&bench).await;
         offers.extend([gift, percent, coupon, threshold, free_shipping]);
         let mut engraving = None;
+        let engraving_fee = if seed % 6 == 5 { Some(bench.sku("BOX", 457, 1_000_000).await) } else { None };
         if seed % 3 == 2 {
-            let fee = if seed % 2 == 1 { Some(bench.sku("BOX", 457, 1_000_000).await) } else { None };
             let field = json!({
-                "fee_sku_id": fee, "on": "line", "key": "engraving", "type": "text", "label": "Engraving", "access": "BUYER",
+                "fee_sku_id": engraving_fee, "on": "line", "key": "engraving", "type": "text", "label": "Engraving", "access": "BUYER",
                 "surcharge": {"CNY": "333 + 50 * (value|length)"},
             });
             engraving = Some(create("fields", field).await.0);
@@ -136,6 +136,7 @@ impl RandomShop {
             shipping_template,
             offers,
             engraving,
+            engraving_fee,
         }
     }
 
