@@ -54,10 +54,11 @@ export function HoldNotices({ order }) {
 function MissingUnits({ order }) {
   /** @type {{ sku_id: string }[]} */
   const missing = useResource(may('settings:read') && '/reports/tasks').data?.stock_shortfalls ?? [];
-  const lines = order.lines.filter(line => line.unshipped_quantity && missing.some(one => one.sku_id === line.sku_id));
-  const isOpen = !['CANCELLED', 'REFUNDING', 'REFUNDED'].includes(order.status);
+  const lines = order.lines.filter(line => line.unshipped_quantity !== 0 && missing.some(one => one.sku_id === line.sku_id));
+  const hasEnded = ['CANCELLED', 'REFUNDING', 'REFUNDED'].includes(order.status);
+  const isToShip = !hasEnded && ['UNFULFILLED', 'PARTIALLY_SHIPPED'].includes(order.fulfilment_status);
   return (
-    isOpen &&
+    isToShip &&
     lines.map(line => html`
       <${Banner}
         key=${line.line_id}
