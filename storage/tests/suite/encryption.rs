@@ -108,12 +108,13 @@ fn a_plain_node_is_encrypted_and_restarts_after_each_step() {
 fn the_hashes_in_an_encrypted_nodes_keys_leave_its_files_with_a_rewrite() {
     let dir = tempfile::tempdir().unwrap();
     let node = || Node::open(dir.path(), 1).unwrap();
+    let rewrite_rows = |node: &Node| node.rows.rewrite(&|_| Ok(())).unwrap();
     let key = [b"claim:", NAME].concat();
     let long_value = vec![7; 5_000];
     node().protect(&[1], DiskCipher::AesGcm);
     let earlier = node();
     earlier.write(b"first");
-    earlier.rewrite();
+    rewrite_rows(&earlier);
     earlier.log.write(vec![LogOp::Append { first: 2, entries: vec![b"second".as_slice().into()] }]).unwrap();
     let mut batch = Batch::new(2);
     batch.insert(Keyspace::Entity, &key, &long_value);
@@ -126,11 +127,11 @@ fn the_hashes_in_an_encrypted_nodes_keys_leave_its_files_with_a_rewrite() {
     earlier.protect(&[1], DiskCipher::AesGcm);
     assert_ne!(earlier.rows.key_id(), earlier.disk.keys().current_id());
     drop(earlier);
-    node().rewrite();
+    rewrite_rows(&node());
     assert_eq!(files_with_name(dir.path()), 0);
 
     node().protect(&[2, 1], DiskCipher::Sm4Gcm);
-    node().rewrite();
+    rewrite_rows(&node());
     assert_eq!(files_with_name(dir.path()), 0);
     assert_eq!(node().rows.get(Keyspace::Entity, &key).unwrap(), Some(long_value));
 }
