@@ -77,16 +77,20 @@ test('units that were ordered but never existed are a task until the stock is se
   await status.getByText('Partly undone').waitFor();
 
   const importPage = page.url();
+  await open(`/orders/${order.order_no}`);
+  const ofOrder = page.getByText('is ordered than exists');
+  await ofOrder.waitFor();
+
   await open('/');
   await page.getByRole('link', { name: 'oversold variant' }).click();
   const warning = page.getByText('13 units from an undone import were ordered, but do not exist.');
   await warning.waitFor();
   await assertAccessible('a variant with missing units');
 
-  await open(`/orders/${order.order_no}`);
-  const ofOrder = page.getByText('is ordered than exists');
-  await ofOrder.waitFor();
   await api('POST', `/orders/${order.order_no}/cancel`, {});
+  await warning.waitFor({ state: 'hidden' });
+  await open(`/orders/${order.order_no}`);
+  await status.getByText('Cancelled', { exact: true }).waitFor();
   await ofOrder.waitFor({ state: 'hidden' });
 
   await page.goto(importPage);
