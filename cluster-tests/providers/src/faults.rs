@@ -51,6 +51,8 @@ pub enum Quirk {
     OnlyPayments,
     /// The merchant's app at PayPal has the maximum number of webhooks.
     TooManyWebhooks,
+    /// Another request creates each webhook at PayPal a moment earlier.
+    WebhookCreatedMeanwhile,
     /// Stripe has disabled the webhook endpoint, as after days of failures.
     DisabledWebhook,
 }

@@ -112,6 +112,10 @@ fn route(records: &mut Records, request: &Request) -> Result<Value, Issue> {
         ("POST", ["v1", "notifications", "webhooks"]) if records.quirks.contains(&Quirk::TooManyWebhooks) => {
             Err((400, "WEBHOOK_NUMBER_LIMIT_EXCEEDED"))
         }
+        ("POST", ["v1", "notifications", "webhooks"]) if records.quirks.contains(&Quirk::WebhookCreatedMeanwhile) => {
+            records.webhook_url = Some(text(&body["url"]).into());
+            subscribe(records, &body["event_types"]).and(Err((400, "WEBHOOK_URL_ALREADY_EXISTS")))
+        }
         ("POST", ["v1", "notifications", "webhooks"]) => match records.webhook_url.replace(text(&body["url"]).into()) {
             Some(earlier) if body["url"] == earlier => Err((400, "WEBHOOK_URL_ALREADY_EXISTS")),
             _ => subscribe(records, &body["event_types"]),

@@ -68,12 +68,14 @@ impl PaypalWebhook {
         }
 
         let url = gateway.urls.notify_url.as_str();
-        let all = gateway.get(WEBHOOKS).await??;
-        let found = items(&all["webhooks"]).iter().find(|webhook| webhook["url"] == url).cloned();
         let wanted = json!({"url": url, "event_types": EVENTS.map(|name| json!({"name": name}))});
-        let webhook = match found {
+        let webhook = match listed(gateway).await? {
             Some(found) => Ok(found),
-            None => gateway.post(WEBHOOKS, None, wanted.to_string()).await?,
+            None => match gateway.post(WEBHOOKS, None, wanted.to_string()).await? {
+                // Another node may have created it meanwhile.
+                Err(declined) => listed(gateway).await?.ok_or(declined),
+                created => created,
+            },
         };
 
         let id = match webhook {
@@ -140,6 +142,12 @@ impl PaypalWebhook {
         *unproven = (period, count + 1);
         Ok(())
     }
+}
+
+/// Returns the webhook for the account's address.
+async fn listed(gateway: &PaypalGateway) -> Result<Option<Value>, ProviderError> {
+    let all = gateway.get(WEBHOOKS).await??;
+    Ok(items(&all["webhooks"]).iter().find(|webhook| webhook["url"] == gateway.urls.notify_url).cloned())
 }
 
 fn proof_in(headers: &HeaderMap, now_ms: i64) -> Result<Value, CallbackRefusal> {

@@ -128,6 +128,15 @@ async fn a_webhook_that_paypal_refuses_is_reported_until_it_exists() {
     assert!(!is_webhook_missing(&shop, Brand::Paypal).await);
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_node_uses_the_webhook_that_another_has_just_created() {
+    let shop = ProviderBench::start(Brand::Paypal).await;
+    shop.fake.add_quirk(Quirk::WebhookCreatedMeanwhile);
+
+    assert_eq!(Sale::paid(&shop, Brand::Paypal).await.state().await, "PAID 0");
+    assert!(!is_webhook_missing(&shop, Brand::Paypal).await);
+}
+
 /// woocommerce/woocommerce-gateway-stripe#3512 and #1289: the endpoint was deleted, or disabled by Stripe.
 /// OriginProtocol/dshop#319: it had another address.
 #[tokio::test(flavor = "multi_thread")]
