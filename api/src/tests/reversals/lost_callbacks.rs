@@ -3,6 +3,7 @@
 
 use agora_api_payments::jobs::webhook_checks::check_webhooks;
 use agora_fake_providers::{Outage, Quirk};
+use agora_raft::Clock;
 
 use super::{
     files::{compare, differences, office, upload},
@@ -72,6 +73,19 @@ async fn a_window_books_its_payments_before_it_fails_for_their_reversals() {
             assert_eq!(sale.state().await, "PAID 0", "{brand:?}");
         }
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_window_has_the_latest_attempt_although_log_time_is_ahead_of_the_clock() {
+    let (world, clock) = reconciliations::world_at_dawn();
+    let shop = ProviderBench::in_world(Brand::Stripe, world).await;
+    shop.fake.set_clock(clock.wall_ms());
+    let sale = Sale::begin(&shop, "stripe").await;
+    shop.fake.pay(&sale.pay_no);
+
+    clock.skip(-10_000);
+    compare(&shop, "stripe", "window", "1h").await;
+    assert_eq!(sale.state().await, "PAID 0");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -109,7 +109,9 @@ impl NewReconciliation {
             (None, Some(window)) => {
                 let mut check = Check::default();
                 let span = check.read("/window", GivenSpan::<WINDOW_MS_MIN, WINDOW_MS_MAX>(window.to_owned()));
-                Ok(check.done(span.and_then(|span| days.window(now_ms.saturating_sub_unsigned(span.ms), now_ms)))?)
+                // It includes the latest write, whose time may be ahead of this node's clock.
+                let to_ms = now_ms.max(view.state().log_time_ms + 1);
+                Ok(check.done(span.and_then(|span| days.window(to_ms.saturating_sub_unsigned(span.ms), to_ms)))?)
             }
             _ => Err(invalid("/date", "send either date or window")),
         }
