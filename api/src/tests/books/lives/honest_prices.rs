@@ -115,7 +115,7 @@ fn given_away_minor(view: &ReadView, order: &Order) -> i64 {
 }
 
 impl RandomShop {
-    /// Returns the amount by which an order is above its honest price. Rounding may take a minor unit a line.
+    /// Returns the amount by which an order is above its honest price. Each promotion rounds each line by a minor unit.
     fn margin_minor(&self, view: &ReadView, life: &Life, order: &Order) -> Result<i64, String> {
         let prices = match &life.reward {
             Some(reward) if !rewards::is_earned(view, &reward.code) => &reward.prices_without,
@@ -127,7 +127,8 @@ impl RandomShop {
         let given = given_away_minor(view, order);
         let accepted = order.accepted_minor();
         let tasks: i64 = open_shortfalls(view, order).iter().filter_map(|(_, one)| Some(one.amount?.minor)).sum();
-        let margin = charged + given + accepted + tasks + order.lines.len() as i64 - honest;
+        let rounding = order.lines.len() * order.bill().map_or(1, |bill| bill.promotions.len().max(1));
+        let margin = charged + given + accepted + tasks + rounding as i64 - honest;
         if margin >= 0 {
             return Ok(margin);
         }
