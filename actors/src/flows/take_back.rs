@@ -91,6 +91,10 @@ async fn order_now(checkout: &Checkout<'_>, id: OrderId, decided: &mut Decided) 
 async fn judge_price(checkout: &Checkout<'_>, before: &Order, after: &Order, decided: &mut Decided) -> FlowResult<()> {
     let source = ShortfallSource::Price;
     let kept = after.kept_lines();
+    // A chargeback ends the order, but brings no goods back, and the shop can still win it.
+    if kept.is_empty() && !after.reversals().is_empty() && after.line_progress().iter().any(|line| line.kept > 0) {
+        return Ok(());
+    }
     // The units of a replacement are refunded from the first order.
     if kept.is_empty() || after.replaces().is_some() {
         return shortfalls::set(checkout, after.id, source, Finding::NONE, decided).await.map(drop);

@@ -140,6 +140,28 @@ async fn a_shortfall_ends_with_the_rest_of_its_order_also_without_the_protection
     assert_eq!(shop.status(&shop.withdraw_one(0, "pay").await).await, "PAID");
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn the_shortfall_of_shipped_goods_outlasts_a_chargeback_and_its_win() {
+    let shop = DistanceShop::guarded().await;
+    shop.offer_pairs().await;
+    for statuses in [&["LOST"][..], &["LOST", "WON"]] {
+        let sale = shop.sell_with(&[&shop.tea], 0, "", json!({"payment_provider": "mock"})).await;
+        let attempt = shop.act("payments", json!({"order_no": sale.no, "provider": "mock"})).await;
+        shop.bench.until(&format!("/api/v2/orders/{}", sale.no), |order| order["status"] == "PAID").await;
+        shop.act(&format!("orders/{}/ship", sale.no), json!({})).await;
+        shop.bench.write(sale.revoke(one_unit())).await.expect(201);
+        shop.settle(&sale).await;
+
+        let reversals = format!("payments/{}/reversals", text(&attempt["pay_no"]));
+        for status in statuses {
+            shop.act(&reversals, json!({"provider_ref": "dp", "status": status})).await;
+        }
+        let shortfall = shop.shortfalls(&sale).await[0].take();
+        check_fields(&shortfall, json!({"status": "OPEN", "amount": money(600)}));
+        shop.bench.write(acceptance(&shortfall, json!({}))).await.expect(200);
+    }
+}
+
 /// Adyen/adyen-magento#828: a payment ended the hold of staff.
 #[tokio::test(flavor = "multi_thread")]
 async fn each_reason_of_a_hold_ends_by_itself() {
