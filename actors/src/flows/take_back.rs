@@ -11,7 +11,7 @@ use agora_domain::{
     aftersales::{Aftersale, OrderRevocation, Shortfall},
     document::{CodedRefusal, DocumentOperation, DocumentRequest, GUARDS_LEVEL},
     order::{Part, PartEffect, ShortfallSource},
-    payments::{GiftCard, GiftCardSource, Payment, Reversal},
+    payments::{GiftCard, GiftCardSource, Payment, Refund, RefundCause, Reversal},
     pricing::{Coupon, CouponAction, KeptLine},
     transaction::Outcome,
 };
@@ -75,8 +75,11 @@ pub(super) async fn judge(checkout: &Checkout<'_>, decided: &mut Decided) -> Flo
     follow_cards(checkout, origins, decided).await?;
 
     for before in &changed {
-        let open = order_now(checkout, before.id, decided).await?.open_shortfalls();
-        for mark in open.into_iter().filter(|mark| mark.source != ShortfallSource::Price) {
+        let order = order_now(checkout, before.id, decided).await?;
+        let has_ended = order.status().is_cancelled();
+        for mark in
+            order.open_shortfalls().into_iter().filter(|mark| has_ended || mark.source != ShortfallSource::Price)
+        {
             follow(checkout, before.id, mark.source, decided).await?;
         }
     }
@@ -91,13 +94,9 @@ async fn order_now(checkout: &Checkout<'_>, id: OrderId, decided: &mut Decided) 
 async fn judge_price(checkout: &Checkout<'_>, before: &Order, after: &Order, decided: &mut Decided) -> FlowResult<()> {
     let source = ShortfallSource::Price;
     let kept = after.kept_lines();
-    // A chargeback ends the order, but brings no goods back, and the shop can still win it.
-    if kept.is_empty() && !after.reversals().is_empty() && after.line_progress().iter().any(|line| line.kept > 0) {
-        return Ok(());
-    }
     // The units of a replacement are refunded from the first order.
     if kept.is_empty() || after.replaces().is_some() {
-        return shortfalls::set(checkout, after.id, source, Finding::NONE, decided).await.map(drop);
+        return follow(checkout, after.id, source, decided).await.map(drop);
     }
 
     let rules = checkout.applied_rules()?;
@@ -242,7 +241,7 @@ fn payments_from(checkout: &Checkout<'_>, origin: OrderId) -> FlowResult<Vec<(Or
     Ok(payments)
 }
 
-/// Brings one shortfall of an order up to date, other than that of its price.
+/// Brings one shortfall of an order up to date. That of the price is for [`judge_price`] while the order has goods.
 async fn follow(
     checkout: &Checkout<'_>,
     id: OrderId,
@@ -274,11 +273,27 @@ fn find(checkout: &Checkout<'_>, order: &Order, source: ShortfallSource, decided
             let lost = Vec::from_iter(view.first_order_conditions(&rules, order)?.into_iter().map(|(id, _)| id));
             (view.benefit_minor(&rules, order, &lost)?, None)
         }
-        ShortfallSource::Price => return Ok(Finding::NONE),
+        ShortfallSource::Price => (Some(0), None),
     };
+    if !matches!(source, ShortfallSource::GiftCard(_)) && keeps_charged_back_goods(checkout, order, decided)? {
+        return shortfalls::open_finding(checkout, order, source);
+    }
 
     let open_minor = minor.map(|minor| (minor - order.accepted_minor_of(source)).max(0));
     Ok(Finding { minor: open_minor, origin, ..Finding::NONE })
+}
+
+/// A chargeback ends an order, but brings no goods back, and the shop can still win it.
+fn keeps_charged_back_goods(checkout: &Checkout<'_>, order: &Order, decided: &Decided) -> FlowResult<bool> {
+    if !order.status().is_cancelled() || !order.has_goods_with_buyer() {
+        return Ok(false);
+    }
+    for refund in order.refunds() {
+        if present::<Refund>(checkout, refund.id, decided)?.is_some_and(|one| one.cause == RefundCause::Chargeback) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 /// Returns the most that the shop may lose through the payments of a card.

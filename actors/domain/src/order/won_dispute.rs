@@ -45,6 +45,11 @@ impl Order {
         refund.shares.lines.iter().map(part).sum()
     }
 
+    /// Whether the buyer has shipped units that no refund names, and that no case has taken back without money.
+    pub fn has_goods_with_buyer(&self) -> bool {
+        self.line_progress().iter().zip(1..).any(|(line, line_id)| line.kept > self.unpaid_returns(line_id, 0))
+    }
+
     /// Whether the order is sure to settle the returning money of a reversal with the buyer. Its shares do
     /// not cover a requested refund or a case of unshipped units, and it does not see what became of a replacement.
     pub(crate) fn settles_win(&self, reversal: Uid) -> bool {

@@ -121,7 +121,9 @@ impl RandomShop {
             Some(reward) if !rewards::is_earned(view, &reward.code) => &reward.prices_without,
             _ => &life.prices,
         };
-        let honest = prices.of_kept_goods_minor(order);
+        // Units that come back after a chargeback get no refund, so their lines still count them.
+        let has_goods = order.has_goods_with_buyer() || order.line_progress().iter().any(|line| line.unshipped > 0);
+        let honest = if has_goods { prices.of_kept_goods_minor(order) } else { 0 };
 
         let charged = charged_minor(order);
         let given = given_away_minor(view, order);

@@ -52,6 +52,24 @@ async fn an_unused_reward_is_revoked_once_the_kept_goods_miss_its_condition() {
     assert_eq!((&again, &shop.bench.send(get(&coupon)).await.expect(200)["status"]), (&coupon, &json!("AVAILABLE")));
 }
 
+#[tokio::test(start_paused = true)]
+async fn shipped_goods_keep_the_shortfall_of_their_reward_after_a_chargeback() {
+    let shop = AutomatedShop::rewarding(&[]).await;
+    let (order, coupon) = shop.earn_reward(3).await;
+    let spender = shop.spend(&coupon).await;
+    let start = post("/api/v2/payments", json!({"order_no": spender["order_no"], "provider": "mock"}));
+    let payment = format!("/api/v2/payments/{}", text(&shop.bench.write(start).await.expect(201)["pay_no"]));
+    shop.bench.until(&payment, |payment| payment["status"] == "CAPTURED").await;
+    shop.step(&spender, "ship").await;
+    shop.step(&order, "cancel").await;
+
+    for status in ["LOST", "WON"] {
+        let report = json!({"provider_ref": "dp", "status": status});
+        shop.bench.write(post(&format!("{payment}/reversals"), report)).await.expect(200);
+        check_fields(&shop.shortfall(&spender).await, json!({"status": "OPEN", "amount": money(100)}));
+    }
+}
+
 /// odoo/odoo#257854: buying and refunding collected rewards without a limit.
 #[tokio::test(start_paused = true)]
 async fn an_order_that_has_spent_an_unearned_reward_is_held_until_another_order_earns_it() {

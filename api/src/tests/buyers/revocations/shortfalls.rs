@@ -141,24 +141,30 @@ async fn a_shortfall_ends_with_the_rest_of_its_order_also_without_the_protection
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_shortfall_of_shipped_goods_outlasts_a_chargeback_and_its_win() {
+async fn the_shortfall_of_shipped_goods_outlasts_a_chargeback_while_the_buyer_has_them() {
     let shop = DistanceShop::guarded().await;
     shop.offer_pairs().await;
-    for statuses in [&["LOST"][..], &["LOST", "WON"]] {
-        let sale = shop.sell_with(&[&shop.tea], 0, "", json!({"payment_provider": "mock"})).await;
+    for (steps, status) in
+        [("LOST", "OPEN"), ("LOST WON", "OPEN"), ("LOST unit", "ENDED"), ("INQUIRY DISMISSED money", "ENDED")]
+    {
+        let sale = shop.sell_with(&[&shop.tea], COLLECTED, "", json!({"payment_provider": "mock"})).await;
         let attempt = shop.act("payments", json!({"order_no": sale.no, "provider": "mock"})).await;
         shop.bench.until(&format!("/api/v2/orders/{}", sale.no), |order| order["status"] == "PAID").await;
         shop.act(&format!("orders/{}/ship", sale.no), json!({})).await;
         shop.bench.write(sale.revoke(one_unit())).await.expect(201);
-        shop.settle(&sale).await;
+        assert_eq!(shop.settle(&sale).await, [400]);
 
         let reversals = format!("payments/{}/reversals", text(&attempt["pay_no"]));
-        for status in statuses {
-            shop.act(&reversals, json!({"provider_ref": "dp", "status": status})).await;
+        for step in steps.split(' ') {
+            match step {
+                "unit" => shop.act("refunds", merge([json!({"order_no": sale.no}), one_unit()])).await,
+                "money" => shop.act("refunds", json!({"order_no": sale.no, "amount": money(400)})).await,
+                _ => shop.act(&reversals, json!({"provider_ref": "dp", "status": step})).await,
+            };
         }
         let shortfall = shop.shortfalls(&sale).await[0].take();
-        check_fields(&shortfall, json!({"status": "OPEN", "amount": money(600)}));
-        shop.bench.write(acceptance(&shortfall, json!({}))).await.expect(200);
+        assert!(shortfall["status"] == status && shortfall["amount"] == money(600), "{steps}: {shortfall}");
+        shop.bench.write(acceptance(&shortfall, json!({}))).await.expect(if status == "OPEN" { 200 } else { 409 });
     }
 }
 
