@@ -3,7 +3,7 @@
 #
 #   AGORA_NODE=target/debug/agora api/console/check.sh
 #
-# It starts a cluster of its own and works on a copy of this folder. Needs Node 20 or later with npm, Chromium
+# It starts a cluster of its own and works on a copy of this folder. Needs Node 26 or later with npm, Chromium
 # with a Chinese font (Debian: chromium-headless-shell fonts-noto-cjk), and the npm registry. Exits with a
 # non-zero code if anything fails. The program agora-fake-providers must be next to the node: `cargo build
 # --workspace` makes both.

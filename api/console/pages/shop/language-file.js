@@ -32,8 +32,9 @@ export async function readLanguage(file) {
   try {
     content = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes));
   } catch (error) {
-    if (error instanceof SyntaxError) throw new Error(t('This is not valid JSON: {reason}', { reason: error.message }));
-    throw new Error(t('Save the file with the encoding UTF-8.'));
+    if (error instanceof SyntaxError)
+      throw new Error(t('This is not valid JSON: {reason}', { reason: error.message }), { cause: error });
+    throw new Error(t('Save the file with the encoding UTF-8.'), { cause: error });
   }
 
   const tag = canonicalTag(content?.tag);
