@@ -1,19 +1,17 @@
 // A merchant connects the example of a payment app, and defines a manual method. Buyers pay with both.
 
 import assert from 'node:assert/strict';
-import { execFileSync, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { tmpdir } from 'node:os';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { PHONE, assertAccessible, dialog, open, page, said, signIn, visit } from './browser.mjs';
 import { add, checkOut, expectFailures, fill, orderPath, press, product, see } from './buyer.mjs';
 import { api, home, run, signInApi } from './shop.mjs';
 
-const file = path => fileURLToPath(new URL(path, import.meta.url));
-const EXAMPLE = file('../../examples/payment-app/app.mts');
+const EXAMPLE = fileURLToPath(new URL('../../examples/payment-app/app.mts', import.meta.url));
 const row = name => page.getByRole('group', { name, exact: true });
 
 async function openApps(running, options) {
@@ -42,11 +40,7 @@ async function offerAndOrder(name) {
 }
 
 async function startExample(running, env) {
-  const cwd = mkdtempSync(`${tmpdir()}/payment-app-`);
-  running.after(() => rmSync(cwd, { recursive: true }));
-  execFileSync(file('../node_modules/.bin/tsc'), [EXAMPLE, '--noCheck', '--module', 'nodenext', '--outDir', cwd], { cwd });
-
-  const app = spawn(process.execPath, ['app.mjs'], { cwd, env, stdio: ['ignore', 'pipe', 'inherit'] });
+  const app = spawn(process.execPath, [EXAMPLE], { env, stdio: ['ignore', 'pipe', 'inherit'] });
   running.after(() => app.kill());
   await once(app.stdout, 'data', { signal: AbortSignal.timeout(20_000) });
 }

@@ -1,7 +1,7 @@
 // A payment app for Agora. It plays the provider too, so it collects no money: replace the maps, `rows` and `payPage` with
 // calls to yours. See ../../docs/apps.md.
 //
-//   AGORA_APP_SECRET=whsec_… npx tsx app.mts
+//   AGORA_APP_SECRET=whsec_… node app.mts
 
 import { createHmac, randomUUID, timingSafeEqual } from 'node:crypto';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
