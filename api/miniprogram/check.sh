@@ -4,7 +4,7 @@
 #   AGORA_NODE=target/debug/agora api/miniprogram/check.sh
 #   api/miniprogram/check.sh lint      only types, lints and format, without a node
 #
-# It works on a copy of this folder. Needs Node 20 or later with npm, and Chromium with a Chinese font (Debian:
+# It works on a copy of this folder. Needs Node 26 or later with npm, and Chromium with a Chinese font (Debian:
 # chromium-headless-shell fonts-noto-cjk). The program agora-fake-providers must be next to the node.
 set -euo pipefail
 
