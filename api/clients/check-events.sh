@@ -5,7 +5,7 @@
 #   AGORA_NODE=target/debug/agora api/clients/check-events.sh
 #
 # It starts everything itself and installs what it needs into a temporary directory. Needs python3 (3.11 or
-# later), Node 20 or later with npm, and the package registries. Exits with a non-zero code if anything fails.
+# later), Node 26 or later with npm, and the package registries. Exits with a non-zero code if anything fails.
 set -euo pipefail
 
 here=$(cd "$(dirname "$0")" && pwd)
