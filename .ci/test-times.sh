@@ -11,7 +11,7 @@ case "${1:-}" in
 run)
     shift
     # The option is unstable. Cargo must not see the variable, or it would rebuild crates. A test that calls cargo must remove it.
-    if [[ "$1" == */deps/* ]] && grep -qaF report-time "$1"; then
+    if [[ "$1" == */out/* ]] && grep -qaF report-time "$1"; then
         RUSTC_BOOTSTRAP=1 exec "$1" -Zunstable-options --report-time "${@:2}"
     fi
     exec "$@"

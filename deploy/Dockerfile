@@ -9,7 +9,7 @@
 
 ARG BASE=docker.io/library/debian:bookworm-slim
 
-FROM docker.io/library/rust:1.95-bookworm AS build
+FROM docker.io/library/rust:1.100-bookworm AS build
 WORKDIR /src
 COPY . .
 # The caches stay outside the image, so that a second build compiles only what changed.

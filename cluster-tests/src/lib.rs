@@ -18,6 +18,9 @@
 //!
 //! The harness shares no code with the product. It relies only on the description of the API.
 
+// Only for its features.
+use agora_features as _;
+
 pub mod adversary;
 pub mod certificates;
 pub mod check;

@@ -698,7 +698,8 @@ fn no_test_is_switched_off() {
 
 #[test]
 fn every_crate_obeys_the_workspace_lints() {
-    for (folder, name, _) in CRATES.iter() {
+    // The crate of features has no code.
+    for (folder, name, _) in CRATES.iter().filter(|(_, name, _)| *name != "agora-features") {
         let manifest = manifest(folder);
         let lints = manifest.get("lints").expect("lints");
         if UNSAFE.iter().any(|(unsafe_one, _)| unsafe_one == folder) && lints.get("workspace").is_none() {

@@ -168,7 +168,7 @@ async fn concurrent_moves_never_make_a_cycle() {
     }
     let movers = (0..240usize).map(|turn| {
         let (shop, id, below) = (shop.clone(), all[turn * 7 % 12], all[turn * 5 % 11]);
-        tokio::spawn(async move { move_below(&shop, id, Some(below).filter(|_| turn % 9 > 0)).await.is_ok() })
+        tokio::spawn(async move { move_below(&shop, id, (turn % 9 > 0).then_some(below)).await.is_ok() })
     });
     let movers: Vec<_> = movers.collect();
     let mut moved = 0;

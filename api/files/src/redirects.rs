@@ -90,7 +90,7 @@ pub fn read_redirects(bytes: &[u8], encoding: Option<TextEncoding>) -> Result<Re
     // Addresses contain commas more often than the other delimiters.
     let divides =
         |delimiter: &u8| records(*delimiter).next().and_then(Result::ok).is_some_and(|first| first.cells.len() > 1);
-    let delimiter = [b'\t', b';', b'|'].into_iter().find(divides).unwrap_or(b',');
+    let delimiter = (*b"\t;|").into_iter().find(divides).unwrap_or(b',');
     table_of(records(delimiter))
 }
 

@@ -45,7 +45,7 @@ pub const HEADER_ROWS_MAX: usize = 50;
 /// Maximum number of rows, and of tracking numbers, in a file that is not about goods.
 const RECORD_ROWS_MAX: u64 = 200_000;
 /// Characters that separate cells, in order of preference.
-pub const DELIMITERS: [u8; 4] = [b',', b';', b'\t', b'|'];
+pub const DELIMITERS: [u8; 4] = *b",;\t|";
 /// Maximum number of characters of the file that an error repeats.
 const START_CHARS_SHOWN: usize = 60;
 /// What spreadsheets show for a formula that failed: in English, then in German, French and Spanish.

@@ -141,7 +141,7 @@ impl FontFiles {
     fn load(&self, file: &FontFile) -> Option<Blob> {
         let bytes = read(&file.path).filter(|bytes| xxhash_rust::xxh3::xxh3_64(bytes) == file.hash)?;
         let add = |loaded: usize| Some(loaded + bytes.len()).filter(|sum| *sum <= LOADED_BYTES_MAX);
-        self.loaded_bytes.fetch_update(Ordering::Relaxed, Ordering::Relaxed, add).ok()?;
+        self.loaded_bytes.try_update(Ordering::Relaxed, Ordering::Relaxed, add).ok()?;
         Some(bytes.into())
     }
 }

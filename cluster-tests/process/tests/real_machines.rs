@@ -93,11 +93,13 @@ fn test(name: &str, work: impl FnOnce()) {
     println!("ok, {} ms", began.elapsed().as_millis());
 }
 
+fn profile_dir() -> PathBuf {
+    // target/<profile>/build/<package>/<hash>/out/<this>
+    env::current_exe().unwrap().ancestors().nth(5).expect("a profile's directory").to_owned()
+}
+
 fn run_dir(name: &str) -> PathBuf {
-    let exe = env::current_exe().unwrap();
-    // target/<profile>/deps/<this>
-    let target = exe.ancestors().nth(3).expect("a target directory");
-    let dir = target.join("chaos").join(name);
+    let dir = profile_dir().with_file_name("chaos").join(name);
     let _ = fs::remove_dir_all(&dir);
     fs::create_dir_all(&dir).unwrap();
     dir
@@ -107,9 +109,7 @@ fn node_program() -> NodeProgram {
     if let Some(given) = env::var_os("AGORA_NODE") {
         return NodeProgram::agora(given);
     }
-    let exe = env::current_exe().unwrap();
-    let profile = exe.ancestors().nth(2).expect("a profile's directory");
-    let beside = ["agora", "agora-test-node"].map(|name| profile.join(name));
+    let beside = ["agora", "agora-test-node"].map(|name| profile_dir().join(name));
     match beside.iter().find(|path| path.is_file()) {
         Some(found) => NodeProgram::agora(found),
         None => panic!("no node to run: cargo build, or set AGORA_NODE"),

@@ -141,7 +141,7 @@ impl Recorder {
     /// Returns a node id that was never used in this run. `free` is the next free id of the
     /// cluster.
     pub fn fresh_node(&self, free: NodeId) -> NodeId {
-        let given = self.nodes.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |last| Some(free.max(last + 1)));
+        let given = self.nodes.try_update(Ordering::Relaxed, Ordering::Relaxed, |last| Some(free.max(last + 1)));
         free.max(given.unwrap_or(0) + 1)
     }
 

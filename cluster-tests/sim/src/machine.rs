@@ -263,7 +263,7 @@ impl Machine {
         let is_first = self.plan.first.contains(&self.node);
         if is_first || refounded > 0 {
             let lineage = u128::from(self.plan.seed) << 8 | u128::from(1 + refounded);
-            let stranger = Some(self.node).filter(|_| !is_first);
+            let stranger = (!is_first).then_some(self.node);
             Boot::Create { lineage, members: self.plan.first.iter().copied().chain(stranger).map(member).collect() }
         } else {
             Boot::Join

@@ -368,7 +368,7 @@ async fn list(call: Call) -> ApiResult<Json<CountedPageView<CustomerView>>> {
         next_cursor: found.next.map(seal),
         as_of_index: found.index,
     };
-    let body = CountedPageView { page, count: Some(found.count).filter(|_| is_counted) };
+    let body = CountedPageView { page, count: is_counted.then_some(found.count) };
     Ok(Json::new(&body).read_at(found.index, rows.staleness()))
 }
 

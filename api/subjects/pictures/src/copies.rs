@@ -86,7 +86,7 @@ async fn copy(api: &ApiState, wanted: &NamedPicture) -> ApiResult<(u64, Option<B
             let cipher = cipher_for(api, &wanted.hash)?;
             library(api).put(&wanted.hash, picture.clone(), cipher).await.map_err(store_problem)?;
             let size = picture.len();
-            Ok((size as u64, Some(picture).filter(|_| size <= library(api).chunk_bytes())))
+            Ok((size as u64, (size <= library(api).chunk_bytes()).then_some(picture)))
         }
         Fetched::Lost => Err(Problem::new(Code::NotFound, "no node has this picture any more: upload it again")),
         Fetched::Unreachable => {

@@ -142,14 +142,15 @@ fn between(rng: &mut Rng, low: i64, high: i64) -> i64 {
 fn redrawn(promotion: Promotion, uses: i64, spent: i64, rng: &mut Rng) -> Promotion {
     let (off, typical) =
         if promotion.is_percent { (between(rng, 5, 20) * 100, 250) } else { (between(rng, 5, 20), 12) };
+    let sometimes = |value: i64, per_mille, rng: &mut Rng| rng.per_mille(per_mille).then_some(value);
     Promotion {
         off,
-        total_min: Some(between(rng, 1, 3_000)).filter(|_| rng.per_mille(300)),
+        total_min: sometimes(between(rng, 1, 3_000), 300, rng),
         is_paused: rng.per_mille(100),
-        uses_max: Some((uses + between(rng, -1, 10)).max(1)).filter(|_| rng.per_mille(700)),
+        uses_max: sometimes((uses + between(rng, -1, 10)).max(1), 700, rng),
         // Always limited, because the shop counts the uses of a customer only then.
         uses_per_customer_max: Some(uses / CUSTOMERS + between(rng, 1, 8)),
-        budget: Some((spent + typical * between(rng, -1, 10)).max(1)).filter(|_| rng.per_mille(700)),
+        budget: sometimes((spent + typical * between(rng, -1, 10)).max(1), 700, rng),
         ..promotion
     }
 }

@@ -660,7 +660,7 @@ impl WrongResponses {
                 response.status = 404;
             } else if node == 2
                 && self.lie.0 == path
-                && self.lie.1.fetch_update(Ordering::Relaxed, Ordering::Relaxed, tells).is_ok()
+                && self.lie.1.try_update(Ordering::Relaxed, Ordering::Relaxed, tells).is_ok()
             {
                 response.body =
                     page.replace("agora_apply_impossible_total 0\n", "agora_apply_impossible_total 3\n").into();
@@ -680,7 +680,7 @@ impl WrongResponses {
         }
         let is_asked =
             node == 2 && path.contains(self.lie.0) && (!is_status || body["members"][1]["checkpoint"].is_object());
-        if is_asked && self.lie.1.fetch_update(Ordering::Relaxed, Ordering::Relaxed, tells).is_ok() {
+        if is_asked && self.lie.1.try_update(Ordering::Relaxed, Ordering::Relaxed, tells).is_ok() {
             for member in body["members"].as_array_mut().into_iter().flatten() {
                 member["checkpoint"]["digest"] = "00".into();
             }

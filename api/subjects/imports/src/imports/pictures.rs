@@ -139,7 +139,7 @@ fn created(
         let outcome = view.outcome(step_key(writer.import, "product", [number, attempt]))?;
         match outcome {
             Some((_, Answer::Document(document))) => {
-                return Ok(Some(document.id.into()).filter(|_| document.version == 1));
+                return Ok((document.version == 1).then(|| document.id.into()));
             }
             Some(_) => {}
             None => break,

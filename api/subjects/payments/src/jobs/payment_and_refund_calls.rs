@@ -125,7 +125,7 @@ impl PaymentConnector {
         }
         let reversals = self.reversals(provider.as_ref(), (document.id, &payment), answer, now_ms).await?;
         if payment.status.is_captured() || !reversals.is_empty() {
-            let capture = Some(report).filter(|_| !payment.status.is_captured());
+            let capture = (!payment.status.is_captured()).then_some(report);
             let recorded = record_reversals(&self.api, document.id, capture, reversals, Instant::now() + CALL_TIMEOUT);
             Box::pin(recorded).await.map_err(|problem| CallFailure::single(problem.detail))?;
             return Ok(Command::Reversal(Box::new(ReversalRequest::Queried {

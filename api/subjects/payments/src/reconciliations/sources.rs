@@ -129,7 +129,7 @@ async fn query_window(comparer: &Comparer, provider: &dyn PaymentProvider) -> Ap
 
         let search = query_reversals(provider, (id, &payment), &answer, api.shop.wall_ms());
         let searched = within(QUERY_TIMEOUT, Box::pin(search)).await;
-        let capture = Some(answer.report).filter(|_| !is_captured);
+        let capture = (!is_captured).then_some(answer.report);
         match searched {
             Ok(reversals) => {
                 record_reversals(api, id, capture, reversals, deadline(api)).await?;
