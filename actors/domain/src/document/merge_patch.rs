@@ -11,7 +11,10 @@ use serde_json::{
 /// other fields are copied byte for byte. The order of fields changes, so the result must be parsed
 /// and written by its kind before it is stored.
 pub(super) fn merge_patch(content: &str, patch: &str) -> Result<Box<str>> {
-    merge(content, &serde_json::from_str(patch)?).map(Box::from)
+    // `RawValue` refuses a name of its own, which a merchant may choose too, so that is changed meanwhile.
+    let [content, patch] = [content, patch].map(|text| text.replace("$serde_json::", "$$serde_json::"));
+    let merged = merge(&content, &serde_json::from_str(&patch)?)?;
+    Ok(merged.get().replace("$$serde_json::", "$serde_json::").into())
 }
 
 /// The parser of the patch limits the depth of the recursion.
@@ -59,6 +62,8 @@ mod tests {
         let content = r#"{"attributes":{"$serde_json::private::RawValue":"1"}}"#;
         check(content, "{}", content);
         check(content, r#"{"attributes":{}}"#, content);
+        check("{}", content, content);
+        check(r#"{"a":"$$serde_json::"}"#, "{}", r#"{"a":"$$serde_json::"}"#);
     }
 
     #[test]

@@ -25,10 +25,7 @@ use agora_domain::{
 use http::Method;
 use schemars::{JsonSchema, Schema};
 use serde::{Serialize, Serializer, ser::Error};
-use serde_json::{
-    Map, Value, json,
-    value::{RawValue, to_raw_value},
-};
+use serde_json::{Map, Value, json};
 
 use crate::{
     access::auth::Access,
@@ -259,12 +256,12 @@ pub async fn merged_page_of<T: DocumentBody, V: Serialize>(
     newest_first: bool,
     show: impl Fn(&ReadView, &Document) -> ApiResult<Option<V>> + Sync,
 ) -> ApiResult<Json<PageView<V>>> {
-    let as_json = |item: V| to_raw_value(&item).expect("an answer is made of text, numbers and lists");
+    let as_json = |item: V| serde_json::to_string(&item).expect("an answer is made of text, numbers and lists");
     let show = |view: &ReadView, document: &Document| Ok(show(view, document)?.map(as_json));
     page_of_kind(call, &T::KIND, keys, newest_first, &show).await.map(Json::unchecked)
 }
 
-type ShowItem<'a> = dyn Fn(&ReadView, &Document) -> ApiResult<Option<Box<RawValue>>> + Sync + 'a;
+type ShowItem<'a> = dyn Fn(&ReadView, &Document) -> ApiResult<Option<String>> + Sync + 'a;
 
 fn page_of_kind<'a>(
     call: &'a Call,
@@ -306,8 +303,10 @@ fn page_of_kind<'a>(
         }
         let next = last.filter(|_| has_more).map(|last| Cursor { after: last.0, index: view.index() });
         let next_cursor = next.map(|next| call.api.cursors.seal(&name, next));
-        let body = PageView { data, has_more, next_cursor, as_of_index: view.index() };
-        Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+        // A `RawValue` refuses one name of a field, and a merchant may choose any.
+        let empty = json_text(&PageView::<()> { data: Vec::new(), has_more, next_cursor, as_of_index: view.index() });
+        let body = empty.replacen("[]", &format!("[{}]", data.join(",")), 1);
+        Ok(Reply::text(body, "application/json").read(view.index(), view.staleness()))
     })
 }
 
