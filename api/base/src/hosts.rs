@@ -3,7 +3,7 @@
 use agora_domain::document::{CodedRefusal, RefusalCode};
 use axum::{extract::Request, response::Response};
 use http::{
-    HeaderMap, HeaderValue, StatusCode,
+    HeaderMap, StatusCode,
     header::{HOST, LOCATION, ORIGIN},
 };
 use serde_json::json;
@@ -12,7 +12,7 @@ use crate::{
     cors::CrossOrigin,
     response::problem::{ApiResult, Problem},
     state::ApiState,
-    web::respond,
+    web::{header_value, respond},
 };
 
 /// Returns the console's own origin. A copy from a backup runs at another address, so it has none.
@@ -60,7 +60,7 @@ fn target(request: &Request) -> &str {
 
 fn redirect(address: &str) -> Response {
     let mut response = respond(StatusCode::TEMPORARY_REDIRECT, "this page has another address\n".into());
-    if let Ok(address) = HeaderValue::try_from(address) {
+    if let Some(address) = header_value(address) {
         response.headers_mut().insert(LOCATION, address);
     }
     response

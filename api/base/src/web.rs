@@ -44,7 +44,7 @@ pub fn storefront_policy(cdn: Option<&str>, confirms_payouts: bool) -> HeaderVal
         policy =
             policy.replace("script-src 'self'", "script-src 'self' https://res.wx.qq.com/open/js/jweixin-1.6.0.js");
     }
-    HeaderValue::try_from(policy).expect("the policy is plain text")
+    header_value(&policy).expect("the policy is plain text")
 }
 
 /// Headers of every response.
@@ -203,6 +203,12 @@ fn gzip(text: &str, level: Compression) -> Option<Vec<u8>> {
     packed.extend_from_slice(&checksum.sum().to_le_bytes());
     packed.extend_from_slice(&checksum.amount().to_le_bytes());
     Some(packed)
+}
+
+/// Returns `None` if the text has a control character. Unlike `HeaderValue::try_from`, it accepts more than ASCII, as
+/// browsers do in addresses and file names.
+pub fn header_value(text: &str) -> Option<HeaderValue> {
+    HeaderValue::from_bytes(text.as_bytes()).ok()
 }
 
 /// Returns a response with the headers that all have.

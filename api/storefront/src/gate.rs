@@ -77,7 +77,7 @@ pub fn redirect_with_cookie(visit: &Visit, next: String, cookie: &str, age_s: u6
     let cookie = visit.cookie(cookie, age_s);
     let mut response = uncached(web::respond(StatusCode::SEE_OTHER, Body::empty()));
     for (name, value) in [(LOCATION, next), (SET_COOKIE, cookie)] {
-        if let Ok(value) = HeaderValue::try_from(value) {
+        if let Some(value) = web::header_value(&value) {
             response.headers_mut().insert(name, value);
         }
     }

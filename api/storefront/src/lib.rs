@@ -689,7 +689,7 @@ fn cached(mut response: Response) -> Response {
 /// long.
 fn moved(address: &str) -> Response {
     let mut response = cached(web::respond(StatusCode::MOVED_PERMANENTLY, "this page has another address\n".into()));
-    if let Ok(address) = HeaderValue::try_from(address) {
+    if let Some(address) = web::header_value(address) {
         response.headers_mut().insert(LOCATION, address);
     }
     response

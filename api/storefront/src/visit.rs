@@ -245,7 +245,7 @@ mod tests {
     fn visit(address: &str, headers: &[(&str, &str)]) -> Visit {
         let mut request = Request::builder().uri(address);
         for (name, value) in headers {
-            request = request.header(*name, *value);
+            request = request.header(*name, value.as_bytes());
         }
         Visit::new(
             request.body(()).unwrap().into_parts().0,

@@ -24,6 +24,7 @@ use crate::{
         problem::{ApiResult, Code, Details, Problem, Success},
         text::Trace,
     },
+    web::header_value,
 };
 
 const X_TRACE_ID: HeaderName = HeaderName::from_static("x-trace-id");
@@ -179,7 +180,7 @@ impl Reply {
 
     /// Adds a header, unless its value is empty or invalid.
     pub fn with_header(mut self, name: HeaderName, value: &str) -> Self {
-        if let Some(value) = HeaderValue::from_str(value).ok().filter(|value| !value.is_empty()) {
+        if let Some(value) = header_value(value).filter(|value| !value.is_empty()) {
             self.headers.get_or_insert_default().insert(name, value);
         }
         self
@@ -267,11 +268,11 @@ pub fn respond(reply: Reply, marks: &Marks) -> Response {
     if let Some(version) = reply.etag {
         headers.insert(ETAG, etag(version, reply.annotation));
     }
-    if let Some(location) = reply.location.and_then(|location| HeaderValue::try_from(location).ok()) {
+    if let Some(location) = reply.location.as_deref().and_then(header_value) {
         headers.insert(LOCATION, location);
     }
-    let disposition = reply.file_name.map(|name| HeaderValue::try_from(format!("attachment; filename=\"{name}\"")));
-    if let Some(Ok(disposition)) = disposition {
+    let disposition = reply.file_name.and_then(|name| header_value(&format!("attachment; filename=\"{name}\"")));
+    if let Some(disposition) = disposition {
         headers.insert(CONTENT_DISPOSITION, disposition);
     }
     if let Some(staleness) = reply.staleness {
@@ -282,7 +283,7 @@ pub fn respond(reply: Reply, marks: &Marks) -> Response {
     if let Some(own) = reply.headers {
         response.headers_mut().extend(*own);
     }
-    for cookie in reply.cookies.into_iter().filter_map(|cookie| HeaderValue::try_from(cookie).ok()) {
+    for cookie in reply.cookies.iter().filter_map(|cookie| header_value(cookie)) {
         response.headers_mut().append(SET_COOKIE, cookie);
         response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
     }

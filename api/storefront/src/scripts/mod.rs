@@ -7,7 +7,12 @@ mod services;
 use std::sync::Arc;
 
 use agora_actors::ShopRules;
-use agora_api_base::{hosts, response::problem::ApiResult, state::ApiState, web::serve_text};
+use agora_api_base::{
+    hosts,
+    response::problem::ApiResult,
+    state::ApiState,
+    web::{header_value, serve_text},
+};
 use agora_domain::{Uid, shop::ShopScript};
 use axum::{extract::Request, response::Response};
 use http::{
@@ -111,7 +116,7 @@ pub fn widen_policy(visit: &Visit, headers: &mut HeaderMap) {
         "default-src 'self' data: 'unsafe-inline' {hosts} {advertising} {cdn}; script-src 'self' {hosts}; \
          worker-src 'none'; object-src 'none'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
     );
-    if let Ok(policy) = HeaderValue::try_from(policy) {
+    if let Some(policy) = header_value(&policy) {
         headers.insert(CONTENT_SECURITY_POLICY, policy);
     }
     // Services may compare the referrer with the domain of their customer.
