@@ -16,7 +16,7 @@ use std::{
 };
 
 use parking_lot::Mutex;
-use redb::StorageBackend;
+use redb::{BackendError, StorageBackend};
 
 /// A file as a backend for redb. `syncs` counts the fsyncs.
 #[derive(Debug)]
@@ -26,25 +26,25 @@ pub(crate) struct CountedFile {
 }
 
 impl StorageBackend for CountedFile {
-    fn len(&self) -> io::Result<u64> {
+    fn len(&self) -> Result<u64, BackendError> {
         Ok(self.file.metadata()?.len())
     }
 
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
-        self.file.read_exact_at(out, offset)
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
+        Ok(self.file.read_exact_at(out, offset)?)
     }
 
-    fn set_len(&self, len: u64) -> io::Result<()> {
-        self.file.set_len(len)
+    fn set_len(&self, len: u64) -> Result<(), BackendError> {
+        Ok(self.file.set_len(len)?)
     }
 
-    fn sync_data(&self) -> io::Result<()> {
+    fn sync_data(&self) -> Result<(), BackendError> {
         self.syncs.fetch_add(1, Ordering::Relaxed);
-        self.file.sync_data()
+        Ok(self.file.sync_data()?)
     }
 
-    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
-        self.file.write_all_at(data, offset)
+    fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
+        Ok(self.file.write_all_at(data, offset)?)
     }
 }
 
@@ -113,11 +113,11 @@ impl Glass {
 }
 
 impl<B: StorageBackend> StorageBackend for CopyOnWrite<B> {
-    fn len(&self) -> io::Result<u64> {
+    fn len(&self) -> Result<u64, BackendError> {
         Ok(self.glass.lock().bytes)
     }
 
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
         let glass = self.glass.lock();
         glass.check(offset, out.len())?;
         let end = offset + out.len() as u64;
@@ -131,7 +131,7 @@ impl<B: StorageBackend> StorageBackend for CopyOnWrite<B> {
         Ok(())
     }
 
-    fn set_len(&self, len: u64) -> io::Result<()> {
+    fn set_len(&self, len: u64) -> Result<(), BackendError> {
         let mut glass = self.glass.lock();
         if len < glass.bytes {
             // The truncated part must read as zeros if the length grows again.
@@ -149,11 +149,11 @@ impl<B: StorageBackend> StorageBackend for CopyOnWrite<B> {
         Ok(())
     }
 
-    fn sync_data(&self) -> io::Result<()> {
+    fn sync_data(&self) -> Result<(), BackendError> {
         Ok(())
     }
 
-    fn write(&self, offset: u64, bytes: &[u8]) -> io::Result<()> {
+    fn write(&self, offset: u64, bytes: &[u8]) -> Result<(), BackendError> {
         let mut glass = self.glass.lock();
         glass.check(offset, bytes.len())?;
         for (number, in_page, in_bytes) in Glass::parts(offset, bytes.len()) {

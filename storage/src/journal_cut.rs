@@ -8,7 +8,7 @@
 //! lost this way should not have been synced; the caller checks this, because it knows the synced
 //! index.
 //!
-//! The format is that of fjall 3.1.13, with little-endian numbers: a sequence of batches, followed
+//! The format is that of fjall 3.1.14, with little-endian numbers: a sequence of batches, followed
 //! by zeros, because files are allocated in advance.
 //!
 //! ```text

@@ -31,7 +31,7 @@ use std::{
 
 use bytes::Bytes;
 use parking_lot::{Mutex, RwLock};
-use redb::{Database, Durability, ReadableDatabase, StorageBackend};
+use redb::{Database, Durability, ReadableDatabase, ReadableTable, StorageBackend};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 use crate::{

@@ -50,7 +50,7 @@ fn lost(segment: &FeedSegment) -> ArchiveError {
 
 impl Repository {
     pub(crate) fn put_feed(&self, segment: &FeedSegment, content: &[u8]) -> Result<()> {
-        self.put(&object_name(first_key(&self.keys)?, &stem(segment)), &lz4_flex::compress_prepend_size(content))
+        self.put(&object_name(first_key(&self.keys)?, &stem(segment)), &lz4_flex::block::compress_prepend_size(content))
     }
 
     fn compressed_feed(&self, segment: &FeedSegment) -> Result<Vec<u8>> {
@@ -83,7 +83,7 @@ impl Repository {
     }
 
     pub(crate) fn feed_rows(&self, segment: &FeedSegment) -> Result<Vec<Row>> {
-        let content = lz4_flex::decompress_size_prepended(&self.compressed_feed(segment)?);
+        let content = lz4_flex::block::decompress_size_prepended(&self.compressed_feed(segment)?);
         content.ok().and_then(|content| segment.decode(&content)).ok_or_else(|| lost(segment))
     }
 

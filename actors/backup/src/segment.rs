@@ -97,11 +97,11 @@ impl Repository {
         for entry in entries {
             raw.extend_from_slice(&entry.bytes);
         }
-        self.put(&name.text(), &lz4_flex::compress_prepend_size(&raw))
+        self.put(&name.text(), &lz4_flex::block::compress_prepend_size(&raw))
     }
 
     pub(crate) fn segment(&self, name: &SegmentName) -> Result<LogSegment> {
-        let raw = lz4_flex::decompress_size_prepended(&self.require(&name.text())?);
+        let raw = lz4_flex::block::decompress_size_prepended(&self.require(&name.text())?);
         let raw = Bytes::from(raw.map_err(ArchiveError::damaged)?);
         let (SegmentTable::First { entries: lines, files, keyring }, mut rest) = codec::take(&raw)?;
         let mut entries = Vec::with_capacity(lines.len());

@@ -12,7 +12,7 @@ use agora_domain::{
     order::PaymentMethod,
     pricing::{FlashSale, RuleSet, SAME_PLACES, ShippingZone},
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::{Value, json};
 
 use crate::{
@@ -40,7 +40,7 @@ pub enum BuyingPage {
     Thanks,
 }
 
-pub fn page(visit: &Visit, which: BuyingPage, rows: &StoreRows) -> ApiResult<(PageHead, Markup)> {
+pub fn page(visit: &Visit, which: BuyingPage, rows: &StoreRows) -> ApiResult<(PageHead, Html)> {
     let (module, title) = match which {
         BuyingPage::Cart => ("cart-page", visit.say("Cart")),
         BuyingPage::Checkout => ("checkout", visit.say("Checkout")),
@@ -109,7 +109,7 @@ pub fn asked_fields<'a>(rows: &'a StoreRows, variant: Option<&ShownVariant>) -> 
     Ok(fields)
 }
 
-pub fn add_to_cart(visit: &Visit, variant: &ShownVariant, rules: &ShopRules, has_fields: bool) -> Markup {
+pub fn add_to_cart(visit: &Visit, variant: &ShownVariant, rules: &ShopRules, has_fields: bool) -> Html {
     let most = quantity_max(variant, rules);
     html! {
         div.add data-module=(module_address("add-to-cart")) data-sku=(variant.sku_id) data-most=(most) data-fields[has_fields] {
@@ -118,11 +118,11 @@ pub fn add_to_cart(visit: &Visit, variant: &ShownVariant, rules: &ShopRules, has
     }
 }
 
-pub fn tell_me(variant: &ShownVariant) -> Markup {
+pub fn tell_me(variant: &ShownVariant) -> Html {
     html! { div.add data-module=(module_address("tell-me")) data-sku=(variant.sku_id) {} }
 }
 
-fn needs_scripts(visit: &Visit) -> Markup {
+fn needs_scripts(visit: &Visit) -> Html {
     html! { p.banner { (visit.say("Turn on JavaScript to order.")) } }
 }
 

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, btree_map::Entry};
 use agora_api_base::response::{price::price_text, problem::ApiResult};
 use agora_domain::{Money, fields::FIELD_PREFIX};
 use agora_views::products::{NumberRange, PropertyCount};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::{attribute_names::AttributeNames, list_choice::ListChoice, rows::StoreRows, tiles::TilePage, visit::Visit};
 
@@ -49,7 +49,7 @@ pub fn translate(rows: &StoreRows, properties: &mut [Vec<PropertyCount>]) -> Api
 }
 
 /// Returns the form of the list at `path`, and the links to its orders and chosen filters.
-pub fn controls(visit: &Visit, path: &str, choice: &ListChoice<'_>, page: &TilePage) -> [Markup; 2] {
+pub fn controls(visit: &Visit, path: &str, choice: &ListChoice<'_>, page: &TilePage) -> [Html; 2] {
     let has_many = page.count.is_some_and(|count| count > FEW_PRODUCTS);
     let has_form = choice.narrows() || has_many || !page.properties.is_empty();
     let links = html! {
@@ -96,7 +96,7 @@ fn range_text(ends: [Option<String>; 2]) -> Option<String> {
 }
 
 /// Returns the inputs for an integer field. [`Visit::parameter`] makes one filter of the three.
-fn range_inputs(visit: &Visit, choice: &ListChoice<'_>, values: &[PropertyCount]) -> Option<Markup> {
+fn range_inputs(visit: &Visit, choice: &ListChoice<'_>, values: &[PropertyCount]) -> Option<Html> {
     let name = range_name(values)?;
     let title = &values.first()?.name;
     let range = choice.filters.iter().find_map(|filter| range_in(filter, values)).unwrap_or_default();
@@ -114,7 +114,7 @@ fn range_inputs(visit: &Visit, choice: &ListChoice<'_>, values: &[PropertyCount]
 }
 
 /// It has no position, so another filter leads to the first page.
-fn form(visit: &Visit, path: &str, choice: &ListChoice<'_>, page: &TilePage) -> Markup {
+fn form(visit: &Visit, path: &str, choice: &ListChoice<'_>, page: &TilePage) -> Html {
     let names = AttributeNames::of_visit(visit);
     let mut kept = choice.widened().parameters();
     kept.extend(visit.given_language().map(|language| ("lang", language.to_owned())));
@@ -158,7 +158,7 @@ fn form(visit: &Visit, path: &str, choice: &ListChoice<'_>, page: &TilePage) -> 
     }
 }
 
-fn chosen(visit: &Visit, path: &str, choice: &ListChoice<'_>, page: &TilePage) -> Markup {
+fn chosen(visit: &Visit, path: &str, choice: &ListChoice<'_>, page: &TilePage) -> Html {
     let names = AttributeNames::of_visit(visit);
     let uncounted = |filter: &str| match filter.split_once(':') {
         Some((name, value)) => format!("{}: {value}", names.shown(name)),

@@ -15,7 +15,7 @@ use http::{
     HeaderValue, StatusCode,
     header::{CACHE_CONTROL, LOCATION, SET_COOKIE},
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::{
     layout::{PageHead, ShopFrame},
@@ -102,7 +102,7 @@ pub fn frame(rows: &StoreRows) -> ApiResult<ShopFrame> {
     Ok(shop)
 }
 
-pub fn page(visit: &Visit, opening: &OpeningSettings, is_wrong: bool) -> (PageHead, Markup) {
+pub fn page(visit: &Visit, opening: &OpeningSettings, is_wrong: bool) -> (PageHead, Html) {
     let title = visit.say("Opening soon");
     let main = html! {
         div.empty.gate {

@@ -6,7 +6,7 @@ use agora_api_base::{
     state::ApiState,
 };
 use agora_domain::{id::PrefixedId, markdown::to_html};
-use maud::Markup;
+use maud::Html;
 use minijinja::{Value, context};
 
 use crate::{
@@ -33,7 +33,7 @@ pub fn page(
     shop: &ShopFrame,
     rows: &StoreRows,
     after: Option<ProductId>,
-) -> ApiResult<(PageHead, Markup)> {
+) -> ApiResult<(PageHead, Html)> {
     let look = shop.own.content();
     let sections = look.filter(|_| after.is_none()).map(|look| look.sections.as_slice()).unwrap_or_default();
     let page = match after {
@@ -54,7 +54,7 @@ pub fn page(
     let featured = Value::from_iter(with_picture.map(|(value, _)| value).take(STAND_INS));
     let variables = context! {
         list => sections.is_empty().then(|| lists::list(visit, &page, "/", &ListChoice::PLAIN)),
-        sections => Value::from_safe_string(parts.into_iter().map(|(_, markup)| markup.0).collect()),
+        sections => Value::from_safe_string(parts.into_iter().map(|(_, markup)| markup.into_string()).collect()),
         has_heading => sections.first().is_some_and(|section| section.kind == SectionKind::Picture),
         tiles,
         featured,
@@ -76,7 +76,7 @@ fn own_sections(
     shop: &ShopFrame,
     rows: &StoreRows,
     categories: &Value,
-) -> ApiResult<Vec<(usize, Markup)>> {
+) -> ApiResult<Vec<(usize, Html)>> {
     let Some(theme) = visit.theme.own().filter(|theme| !theme.sections.is_empty()) else { return Ok(Vec::new()) };
     let tiles = Value::from(shelf(visit, shop, &rows.newest(None, None, OWN_SECTION_TILES)?.0));
     let made = theme.sections.iter().map(|(position, template, settings)| {
@@ -95,7 +95,7 @@ struct SectionView<'a> {
 }
 
 impl SectionView<'_> {
-    fn markup(&self) -> ApiResult<Markup> {
+    fn markup(&self) -> ApiResult<Html> {
         match self.section.kind {
             SectionKind::Picture => self.picture(),
             SectionKind::Categories => self.categories(),
@@ -123,7 +123,7 @@ impl SectionView<'_> {
         })
     }
 
-    fn picture(&self) -> ApiResult<Markup> {
+    fn picture(&self) -> ApiResult<Html> {
         let pictures: Vec<Value> = if let Some(hash) = &self.section.picture {
             vec![picture(hash, text_in(self.section.alt.as_ref(), self.visit.language).unwrap_or_default())]
         } else {
@@ -135,14 +135,14 @@ impl SectionView<'_> {
         Ok(self.shop.render(self.visit, "sections/picture.html", context! { section, pictures }))
     }
 
-    fn products(&self) -> ApiResult<Markup> {
+    fn products(&self) -> ApiResult<Html> {
         let (visit, rows, section) = (self.visit, self.rows, self.section);
         let mut usual = visit.say("New in the shop").to_owned();
         let mut list = "/search".to_owned();
         let tiles = if section.product_ids.is_empty() {
             if let Some(id) = section.category_id {
                 let Some(category) = rows.category_path(id)?.and_then(|mut path| path.pop()) else {
-                    return Ok(Markup::default());
+                    return Ok(Html::default());
                 };
                 list = category.path();
                 usual = category.name;
@@ -153,7 +153,7 @@ impl SectionView<'_> {
             rows.tiles(section.product_ids.iter().map(|id| id.uid()))?
         };
         if tiles.is_empty() {
-            return Ok(Markup::default());
+            return Ok(Html::default());
         }
 
         let variables =
@@ -161,11 +161,11 @@ impl SectionView<'_> {
         Ok(self.shop.render(visit, "sections/products.html", variables))
     }
 
-    fn categories(&self) -> ApiResult<Markup> {
+    fn categories(&self) -> ApiResult<Html> {
         let (visit, section) = (self.visit, self.section);
         let links = section_categories(self.rows, section, &self.shop.categories)?;
         if links.is_empty() {
-            return Ok(Markup::default());
+            return Ok(Html::default());
         }
 
         let mut tiles = Vec::new();

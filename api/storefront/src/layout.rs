@@ -14,7 +14,7 @@ use agora_domain::{
     fields::{FieldOwner, FieldValues, ShownField},
     shop::ShopLanguage,
 };
-use maud::{Markup, PreEscaped, html};
+use maud::{Html, html};
 use minijinja::{Value as Variable, context, value::merge_maps};
 use serde_json::Value;
 
@@ -84,7 +84,7 @@ impl ShopFrame {
     }
 
     /// Fills a template of the visit's theme. `theme/variables.txt` must list all variables.
-    pub fn render(&self, visit: &Visit, template: &str, variables: Variable) -> Markup {
+    pub fn render(&self, visit: &Visit, template: &str, variables: Variable) -> Html {
         let common = self.common.get_or_init(|| {
             let shop =
                 context! { name => &self.name, has_look => self.own.look.is_some(), takes_orders => self.takes_orders };
@@ -98,7 +98,7 @@ impl ShopFrame {
                 settings => visit.theme.own().map(|own| own.settings.clone()),
             }
         });
-        PreEscaped(visit.theme.render(template, merge_maps([common.clone(), variables])))
+        Html::from_already_escaped(visit.theme.render(template, merge_maps([common.clone(), variables])))
     }
 
     /// Returns the own fields that buyers may see.
@@ -143,7 +143,7 @@ pub struct PageHead {
     /// Whether `shop.js` requests the page again with the token of a customer.
     pub has_member_prices: bool,
     /// Loads the merchant's scripts.
-    pub scripts: Option<Markup>,
+    pub scripts: Option<Html>,
 }
 
 impl PageHead {
@@ -167,7 +167,7 @@ impl PageHead {
 }
 
 /// Returns a complete page.
-pub fn page(visit: &Visit, shop: &ShopFrame, head: &PageHead, main: &Markup) -> String {
+pub fn page(visit: &Visit, shop: &ShopFrame, head: &PageHead, main: &Html) -> String {
     let notices = html! {
         @if shop.is_behind_gate {
             p.gate-notice role="status" { (visit.say("This shop is not open to the public. Orders are real.")) }
@@ -220,10 +220,10 @@ fn body_attributes(visit: &Visit, shop: &ShopFrame) -> Variable {
             data-corners=[look.map(|look| look.corners.as_str())] data-tiles=[look.map(|look| look.tiles.as_str())]
             data-header=[look.map(|look| look.header_layout.as_str())];
     };
-    Variable::from_safe_string(tag.0.trim_start_matches("<body ").trim_end_matches('>').to_owned())
+    Variable::from_safe_string(tag.into_string().trim_start_matches("<body ").trim_end_matches('>').to_owned())
 }
 
-fn meta(visit: &Visit, shop: &ShopFrame, head: &PageHead) -> Markup {
+fn meta(visit: &Visit, shop: &ShopFrame, head: &PageHead) -> Html {
     let title = match &head.title {
         Some(title) if title.ends_with(&format!(" {}", shop.name)) && head.subject.is_some() => title.clone(),
         Some(title) => format!("{title} · {}", shop.name),
@@ -294,12 +294,12 @@ fn meta(visit: &Visit, shop: &ShopFrame, head: &PageHead) -> Markup {
         @if let Some(sheet) = shop.rules.as_deref().and_then(css_address) { link rel="stylesheet" href=(sheet); }
         @if let Some(loader) = &head.scripts { (loader) }
         @if let Some(subject) = &head.subject {
-            script type="application/ld+json" { (PreEscaped(json_in_html(subject))) }
+            script type="application/ld+json" { (Html::from_already_escaped(json_in_html(subject))) }
         }
     }
 }
 
-fn search_form(visit: &Visit, head: &PageHead) -> Markup {
+fn search_form(visit: &Visit, head: &PageHead) -> Html {
     let search = visit.say("Search");
     html! {
         form role="search" action="/search" {
@@ -314,7 +314,7 @@ fn search_form(visit: &Visit, head: &PageHead) -> Markup {
 }
 
 /// A menu of the other languages, under the name of the current one.
-fn language_choice(visit: &Visit) -> Markup {
+fn language_choice(visit: &Visit) -> Html {
     let own_name = |language| {
         let facts = &visit.languages.get(language).facts;
         facts.short_name.as_ref().unwrap_or(&facts.name)
@@ -340,7 +340,7 @@ fn language_choice(visit: &Visit) -> Markup {
 }
 
 /// Returns one of the icons of Lucide, which are under the ISC licence.
-pub fn icon(name: &str) -> Markup {
+pub fn icon(name: &str) -> Html {
     let path = match name {
         "chevron-right" => r#"<path d="m9 18 6-6-6-6"/>"#,
         "package" => {
@@ -366,7 +366,7 @@ pub fn icon(name: &str) -> Markup {
         _ => "",
     };
     html! {
-        svg.icon viewBox="0 0 24 24" aria-hidden="true" { (PreEscaped(path)) }
+        svg.icon viewBox="0 0 24 24" aria-hidden="true" { (Html::from_already_escaped_const(path)) }
     }
 }
 

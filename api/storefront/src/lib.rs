@@ -106,7 +106,7 @@ use http::{
         SET_COOKIE, VARY,
     },
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 use tokio::time::Instant;
 
 use self::{
@@ -294,7 +294,7 @@ fn is_of_visitor(request: &Request) -> bool {
 
 /// What a request leads to.
 enum Shown {
-    Page(StatusCode, Box<PageHead>, Markup),
+    Page(StatusCode, Box<PageHead>, Html),
     /// The page has another address.
     Moved(String),
     Sitemap(String),
@@ -542,7 +542,7 @@ fn make_requested(api: &ApiState, visit: &Visit, rows: &StoreRows) -> ApiResult<
     make(api, kind, &links::last_name(visit), visit, rows)
 }
 
-fn page((head, main): (PageHead, Markup)) -> Shown {
+fn page((head, main): (PageHead, Html)) -> Shown {
     Shown::Page(StatusCode::OK, Box::new(head), main)
 }
 

@@ -8,7 +8,7 @@ use agora_views::{
     products::{FILTERS_MAX, ListScope, ProductQuery, ProductSorting},
     text::folded,
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::{
     rows::{ProductId, TILES_MAX},
@@ -222,7 +222,7 @@ impl<'a> ListChoice<'a> {
     }
 
     /// Returns links to the first page of the list at `path`, in each order and with the other filter.
-    pub fn links(&self, visit: &Visit, path: &str) -> Markup {
+    pub fn links(&self, visit: &Visit, path: &str) -> Html {
         let toggled = Self { only_available: !self.only_available, ..self.clone() };
         let sorted = |order: ListOrder| Self { order, ..self.clone() }.link(visit, path, None);
         html! {

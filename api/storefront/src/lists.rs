@@ -2,7 +2,7 @@
 //! not exist.
 
 use agora_domain::{fields::FieldOwner, markdown::render};
-use maud::{Markup, html};
+use maud::{Html, html};
 use minijinja::{Value, context};
 
 use crate::{
@@ -23,7 +23,7 @@ pub fn category(
     below: &[CategoryLink],
     choice: &ListChoice<'_>,
     page: &TilePage,
-) -> (PageHead, Markup) {
+) -> (PageHead, Html) {
     let Some((category, above)) = path.split_last() else { return missing(visit, shop, None, page) };
     let text = render(&category.description, "");
     let counted = page.count.map(|count| counted(visit, count));
@@ -64,7 +64,7 @@ fn counted(visit: &Visit, count: usize) -> String {
 }
 
 /// The content of this page is the list below the search field.
-pub fn suggestions(visit: &Visit, shop: &ShopFrame, text: &str, page: &TilePage) -> (PageHead, Markup) {
+pub fn suggestions(visit: &Visit, shop: &ShopFrame, text: &str, page: &TilePage) -> (PageHead, Html) {
     let wanted = text.to_lowercase();
     let matching = shop.categories.iter().filter(|category| category.name.to_lowercase().contains(&wanted));
     let counted = counted(visit, page.count.unwrap_or(0));
@@ -85,7 +85,7 @@ pub fn search(
     choice: &ListChoice<'_>,
     is_exact: bool,
     page: &TilePage,
-) -> (PageHead, Markup) {
+) -> (PageHead, Html) {
     let text = choice.text;
     let counted = counted(visit, page.count.unwrap_or(0));
     let heading = if text.is_empty() {
@@ -115,7 +115,7 @@ pub fn search(
 }
 
 /// Shown instead of a page that does not exist. `text` is what its address seems to be about.
-pub fn missing(visit: &Visit, shop: &ShopFrame, text: Option<&str>, page: &TilePage) -> (PageHead, Markup) {
+pub fn missing(visit: &Visit, shop: &ShopFrame, text: Option<&str>, page: &TilePage) -> (PageHead, Html) {
     let title = visit.say("This page does not exist");
     let suggestion = text.map(|text| {
         let label = visit.fill("Search for “{text}”", &[("text", &text)]);
@@ -127,7 +127,7 @@ pub fn missing(visit: &Visit, shop: &ShopFrame, text: Option<&str>, page: &TileP
 }
 
 /// Shown when a page cannot be made: `title` says why, `advice` what to do.
-pub fn failure(title: &str, advice: &str) -> (PageHead, Markup) {
+pub fn failure(title: &str, advice: &str) -> (PageHead, Html) {
     let main = html! {
         div.empty {
             (icon("package"))

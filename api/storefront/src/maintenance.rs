@@ -2,7 +2,7 @@
 
 use agora_api_base::state::ApiState;
 use agora_domain::shop::MaintenanceWindow;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::visit::Visit;
 
@@ -22,7 +22,7 @@ impl MaintenanceNotice {
         Some(Self { window: plan.active(now_ms).or(next)?.clone(), now_ms })
     }
 
-    pub fn markup(&self, visit: &Visit, zone: Option<&str>, takes_orders: bool) -> Markup {
+    pub fn markup(&self, visit: &Visit, zone: Option<&str>, takes_orders: bool) -> Html {
         let (start_ms, end_ms) = (self.window.starts_at.ms(), self.window.ends_at.ms());
         let [start, end] = [start_ms, end_ms].map(|time_ms| visit.time(zone, time_ms));
         let headline = if self.now_ms < start_ms {

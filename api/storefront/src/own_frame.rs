@@ -11,7 +11,7 @@ use agora_domain::{
     content::{LegalRole, Page},
     markdown::to_html,
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 use minijinja::{Value, context};
 
 use crate::{
@@ -39,7 +39,7 @@ const NETWORKS: [(&str, &str); 11] = [
 ];
 
 /// `shop.js` sends it. The input has no name, so that the address never becomes part of a URL.
-fn newsletter_form(visit: &Visit) -> Markup {
+fn newsletter_form(visit: &Visit) -> Html {
     html! {
         form.newsletter
             data-sent=(visit.say("If you are not subscribed yet, open the link in our e-mail to confirm."))
@@ -111,7 +111,7 @@ impl OwnFrame {
         })
     }
 
-    pub fn small_print(&self, visit: &Visit) -> Markup {
+    pub fn small_print(&self, visit: &Visit) -> Html {
         let registrations = self.content().map(ShopLook::registrations).unwrap_or_default();
         html! {
             @if self.has_newsletter { (newsletter_form(visit)) }
@@ -136,7 +136,7 @@ impl OwnFrame {
     }
 }
 
-fn contact_columns(visit: &Visit, contact: &LookContact) -> Markup {
+fn contact_columns(visit: &Visit, contact: &LookContact) -> Html {
     let texts = [&contact.address, &contact.hours].map(|text| text_in(text.as_ref(), visit.language));
     html! {
         @if contact.form || contact.email.is_some() || contact.phone.is_some() || texts.iter().any(Option::is_some) {

@@ -7,7 +7,7 @@ use std::{
 
 use agora_api_base::{config::ApiConfig, parts::Part, response::problem::ApiResult, state::ApiState};
 use agora_domain::shop::{OfferedLanguages, ShopLanguage};
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::json;
 
 use crate::{rows::StoreRows, shop_words::ShopWords, visit::Visit};
@@ -68,7 +68,7 @@ pub fn load(api: &ApiState, visit: &Visit, rows: Option<&StoreRows>) -> ApiResul
 }
 
 /// Returns the element that `buying/page.js` reads, if the merchant has replaced any text.
-pub fn for_scripts(visit: &Visit) -> Markup {
+pub fn for_scripts(visit: &Visit) -> Html {
     let words = visit.words.get().filter(|words| !words.texts.is_empty());
     html! { @if let Some(words) = words { template data-words=(json!(words.texts).to_string()) {} } }
 }

@@ -5,7 +5,7 @@ use agora_domain::{
     Uid,
     content::{ConsentMode, LegalRole, Page, PageLink},
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 use minijinja::context;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -28,7 +28,7 @@ pub fn written_page(
     shop: &ShopFrame,
     rows: &StoreRows,
     slug: &str,
-) -> ApiResult<Option<(PageHead, Markup)>> {
+) -> ApiResult<Option<(PageHead, Html)>> {
     let Some(document) = rows.view().document_by_code::<Page>(slug)? else { return Ok(None) };
     let own_language = Uid::hash_of(visit.offered.own.tag().as_bytes()).0 as u64;
     let version = PartVersion { stamps: [document.index, own_language], is_of_rows: true };
@@ -94,7 +94,7 @@ pub fn consent(rows: &StoreRows) -> ApiResult<Option<AskedConsent>> {
 }
 
 /// Returns the element that `buying/legal.js` reads, if the shop has legal pages.
-pub fn legal_data(visit: &Visit, rows: &StoreRows) -> ApiResult<Markup> {
+pub fn legal_data(visit: &Visit, rows: &StoreRows) -> ApiResult<Html> {
     let link = |page: &Page| {
         let (title, href) = (page.title_in(visit.language), visit.link(&page.path(), &[]));
         json!({"role": page.role, "title": title, "href": href})

@@ -8,7 +8,7 @@ use agora_domain::{
     id::PrefixedId,
     pricing::{RuleStatus, TaxClass},
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -79,7 +79,7 @@ impl PriceNote {
     }
 
     /// Returns the whole note, or `None` if there is nothing to say.
-    pub fn words(&self, visit: &Visit, is_shipped: bool) -> Option<Markup> {
+    pub fn words(&self, visit: &Visit, is_shipped: bool) -> Option<Html> {
         let (tax, has_fee) = (self.tax(visit), is_shipped && self.has_shipping_fees);
         let shipping = visit.say("plus shipping");
         (tax.is_some() || has_fee).then(|| {

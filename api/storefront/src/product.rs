@@ -10,7 +10,7 @@ use agora_domain::{
     fields::{FieldOwner, FieldType, FieldValues, OwnField},
     id::PrefixedId,
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 use minijinja::{Value as Variable, context};
 use serde_json::{Value, json};
 
@@ -50,7 +50,7 @@ pub fn chosen_variant<'a>(visit: &Visit, product: &'a ShownProduct) -> Option<&'
     named.or_else(|| product.default_variant())
 }
 
-pub fn product_page(visit: &Visit, shop: &ShopFrame, view: &ProductPageContent<'_>) -> (PageHead, Markup) {
+pub fn product_page(visit: &Visit, shop: &ShopFrame, view: &ProductPageContent<'_>) -> (PageHead, Html) {
     let ProductPageContent { product, categories, related, reviews, rules, announces_stock, asked_fields, gross_price } =
         *view;
     let content = &product.content;

@@ -8,7 +8,7 @@ use agora_domain::{
     id::PrefixedId,
     pricing::{DeliveryDays, RuleSet, ShippingMethod},
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::{
     layout::ShopFrame,
@@ -24,7 +24,7 @@ pub fn comparisons(
     price: Money,
     offer: &ShownOffer,
     basis: Option<PriceBasis>,
-) -> Markup {
+) -> Html {
     let text = |price: Money| price_text(price, shop.currency, visit.formats);
     let per_unit = basis.and_then(|basis| basis.measures).and_then(|(content, base)| {
         let amount = text(content.price_of(base, price)?);
@@ -81,7 +81,7 @@ pub fn exception_text(visit: &Visit, exception: WithdrawalException) -> &str {
 }
 
 /// It is never folded, because the offer itself must show it clearly: Regulation (EU) 2023/988, article 19.
-pub fn safety(visit: &Visit, product: &ShownProduct) -> Markup {
+pub fn safety(visit: &Visit, product: &ShownProduct) -> Html {
     let party = |role: &str, lines: [&String; 3]| {
         html! { div { dt { (role) } dd dir="auto" { (lines[0]) br; (lines[1]) br; (lines[2]) } } }
     };

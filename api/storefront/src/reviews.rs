@@ -5,7 +5,7 @@ use agora_domain::{
     document::DocumentId,
     reviews::{ProductRating, Review, ReviewFilter},
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::{Value, json};
 
 use crate::{
@@ -65,11 +65,11 @@ impl ShownReviews {
     }
 
     /// Returns the stars beside the title.
-    pub fn link(&self, visit: &Visit) -> Markup {
+    pub fn link(&self, visit: &Visit) -> Html {
         html! { a.to-reviews href="#reviews" { (summary(visit, &self.rating)) } }
     }
 
-    pub fn section(&self, visit: &Visit, path: &str) -> Markup {
+    pub fn section(&self, visit: &Visit, path: &str) -> Html {
         let sku = visit.parameter("sku");
         let address = |filter: ReviewFilter, skipped: usize| {
             let name = filter.name();
@@ -125,7 +125,7 @@ impl ShownReviews {
     }
 
     /// Article 7 (6) of Directive 2005/29/EC requires this wherever a trader shows reviews.
-    fn verification(&self, visit: &Visit) -> Markup {
+    fn verification(&self, visit: &Visit) -> Html {
         html! {
             div.checked {
                 h3 { (visit.say("How we check reviews")) }
@@ -141,7 +141,7 @@ impl ShownReviews {
         }
     }
 
-    fn article(&self, visit: &Visit, review: &Review) -> Markup {
+    fn article(&self, visit: &Visit, review: &Review) -> Html {
         let day = self.day_of(review);
         html! {
             article {

@@ -6,7 +6,7 @@
 
 use agora_api_base::response::problem::ApiResult;
 use agora_domain::Uid;
-use maud::{PreEscaped, html};
+use maud::{Html, html};
 
 use crate::{
     rows::{ProductId, StoreRows},
@@ -18,7 +18,7 @@ const PRODUCTS_MAX: usize = 1_000;
 /// Maximum number of sitemaps. Older products are only found through the pages of their categories.
 const SITEMAPS_MAX: usize = 50;
 
-const XML: PreEscaped<&str> = PreEscaped("<?xml version=\"1.0\" encoding=\"UTF-8\"?>");
+const XML: Html = Html::from_already_escaped_const("<?xml version=\"1.0\" encoding=\"UTF-8\"?>");
 const NAMESPACE: &str = "http://www.sitemaps.org/schemas/sitemap/0.9";
 
 /// Returns the rules for crawlers. Searches, orders and filters would give them addresses without end.

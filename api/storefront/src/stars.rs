@@ -1,7 +1,7 @@
 //! A rating as five stars, in lists and on the page of a product.
 
 use agora_domain::reviews::{ProductRating, Review};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::visit::Visit;
 
@@ -14,7 +14,7 @@ fn number(visit: &Visit, tenths: u64) -> String {
 }
 
 /// Draws a rating to the nearest half star. The pages' policy allows no `style` attribute for its width.
-pub fn stars(visit: &Visit, tenths: u64) -> Markup {
+pub fn stars(visit: &Visit, tenths: u64) -> Html {
     let halves = (tenths + 2) / 5;
     html! {
         span.stars role="img" aria-label=(visit.fill("{rating} out of 5 stars", &[("rating", &number(visit, tenths))])) {
@@ -26,7 +26,7 @@ pub fn stars(visit: &Visit, tenths: u64) -> Markup {
 }
 
 /// Returns the stars with their average and the number of reviews.
-pub fn summary(visit: &Visit, rating: &ProductRating) -> Markup {
+pub fn summary(visit: &Visit, rating: &ProductRating) -> Html {
     html! {
         span.rating {
             (stars(visit, rating.average_tenths())) " "

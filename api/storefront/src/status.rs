@@ -11,7 +11,7 @@ use agora_api_objectives::{
     services::ShopService,
     status::{PublicStatus, ServiceDay, ServiceState, ServiceStatus},
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::{
     gate,
@@ -103,7 +103,7 @@ async fn frame(api: &ApiState, visit: &Visit, network: Option<IpAddr>) -> Option
     Some(shop)
 }
 
-fn service_row(visit: &Visit, service: &ServiceStatus) -> Markup {
+fn service_row(visit: &Visit, service: &ServiceStatus) -> Html {
     let (state, tone) = state_words(visit, service.status);
     // Rounded down, so that only a service without an outage has 100 %.
     let percent =
@@ -120,7 +120,7 @@ fn service_row(visit: &Visit, service: &ServiceStatus) -> Markup {
     }
 }
 
-fn day_bar(visit: &Visit, day: &ServiceDay) -> Markup {
+fn day_bar(visit: &Visit, day: &ServiceDay) -> Html {
     let (state, tone) = day.status.map_or(("–", "none"), |state| state_words(visit, state));
     html! { i data-tone=(tone) title={ (day.date) ": " (state) } {} }
 }

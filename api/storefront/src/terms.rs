@@ -9,7 +9,7 @@ use agora_domain::{
     id::PrefixedId,
     pricing::{BillPresale, DeliveryDays, FlashSale, MissedBalance, RuleStatus, ShippingMethod},
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::{
     layout::{ShopFrame, icon},
@@ -32,7 +32,7 @@ pub fn offer_label<'a>(visit: &'a Visit, offer: &ShownOffer) -> Option<&'a str> 
     }
 }
 
-pub fn regular_price(visit: &Visit, shop: &ShopFrame, offer: &ShownOffer) -> Markup {
+pub fn regular_price(visit: &Visit, shop: &ShopFrame, offer: &ShownOffer) -> Html {
     html! {
         @if let Some(price) = offer.regular_price {
             " " s {
@@ -44,7 +44,7 @@ pub fn regular_price(visit: &Visit, shop: &ShopFrame, offer: &ShownOffer) -> Mar
 }
 
 /// Says which promotions the price includes, and what is added to it.
-pub fn price_note(visit: &Visit, shop: &ShopFrame, variant: &ShownVariant) -> Markup {
+pub fn price_note(visit: &Visit, shop: &ShopFrame, variant: &ShownVariant) -> Html {
     let offer = &variant.offer;
     html! {
         @if !offer.included.is_empty() { small.good.strong dir="auto" { (offer.included.join(" · ")) } }
@@ -64,7 +64,7 @@ pub fn facts(
     variant: &ShownVariant,
     rules: &ShopRules,
     asked: &[&OwnField],
-) -> Markup {
+) -> Html {
     let (offer, set) = (&variant.offer, rules.pricing.set());
     let mut facts = Vec::new();
     facts.extend(offer.flash_sale.as_ref().map(|(_, sale, units)| flash_sale(visit, shop, offer, sale, *units)));
@@ -89,7 +89,7 @@ pub fn facts(
     }
 }
 
-fn withdrawal(visit: &Visit, product: &Product, rules: &ShopRules, asked: &[&OwnField]) -> Option<Markup> {
+fn withdrawal(visit: &Visit, product: &Product, rules: &ShopRules, asked: &[&OwnField]) -> Option<Html> {
     let right = rules.consumer.withdrawal?;
     let is_always_personalised = asked.iter().any(|field| field.personalises && field.required);
     let exception = is_always_personalised.then_some(WithdrawalException::CustomMade).or(product.withdrawal_exception);
@@ -105,7 +105,7 @@ fn withdrawal(visit: &Visit, product: &Product, rules: &ShopRules, asked: &[&Own
     Some(fact("package", &title, &note.unwrap_or_default()))
 }
 
-fn fact(symbol: &str, title: &str, note: &str) -> Markup {
+fn fact(symbol: &str, title: &str, note: &str) -> Html {
     html! { li { (icon(symbol)) p { b dir="auto" { (title) } span.dim { (note) } } } }
 }
 
@@ -117,7 +117,7 @@ pub fn time_text(visit: &Visit, shop: &ShopFrame, time_ms: i64) -> String {
     visit.time(shop.time_zone.as_deref(), time_ms)
 }
 
-fn flash_sale(visit: &Visit, shop: &ShopFrame, offer: &ShownOffer, sale: &FlashSale, units: u64) -> Markup {
+fn flash_sale(visit: &Visit, shop: &ShopFrame, offer: &ShownOffer, sale: &FlashSale, units: u64) -> Html {
     let title = if offer.is_unannounced {
         visit.fill("{n} left at this price", &[("n", &units)])
     } else {
@@ -132,7 +132,7 @@ fn flash_sale(visit: &Visit, shop: &ShopFrame, offer: &ShownOffer, sale: &FlashS
     fact("zap", &title, &notes.into_iter().flatten().collect::<Vec<_>>().join(" · "))
 }
 
-fn presale(visit: &Visit, shop: &ShopFrame, variant: &ShownVariant, payments: BillPresale) -> Markup {
+fn presale(visit: &Visit, shop: &ShopFrame, variant: &ShownVariant, payments: BillPresale) -> Html {
     let [deposit, balance] = [payments.deposit_minor, payments.balance_minor]
         .map(|minor| price_text(Money::new(minor, variant.price.currency), shop.currency, visit.formats));
     let [from, until] = [payments.balance_from_ms, payments.balance_until_ms].map(|time| time_text(visit, shop, time));
@@ -156,7 +156,7 @@ fn delivery(
     rules: &ShopRules,
     method: &ShippingMethod,
     days: Option<DeliveryDays>,
-) -> Option<Markup> {
+) -> Option<Html> {
     let set = rules.pricing.set();
     let template = set.shipping_templates.get(&method.template_id.uid())?;
     let zone = template.zone(&set.trade.country, None, "")?;

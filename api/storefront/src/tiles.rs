@@ -3,7 +3,7 @@
 use agora_api_base::response::price::price_text;
 use agora_domain::{Uid, fields::FieldOwner, id::PrefixedId};
 use agora_views::products::PropertyCount;
-use maud::{Markup, html};
+use maud::{Html, html};
 use minijinja::{Value, context};
 
 use crate::{
@@ -85,7 +85,7 @@ pub fn picture_path(hash: &str, width: u32) -> String {
 
 /// Returns what is shown instead of a missing picture: the first letter of the title on a colour that
 /// always belongs to the product.
-pub fn blank_picture(title: &str, id: Uid) -> Markup {
+pub fn blank_picture(title: &str, id: Uid) -> Html {
     let letter = title.chars().find(|letter| letter.is_alphanumeric()).unwrap_or('·');
     // Ids of neighbours are similar, so the letter has an influence too.
     let tone = id.0.wrapping_add(u32::from(letter).into()) % TONES;

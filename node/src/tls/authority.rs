@@ -117,7 +117,7 @@ fn name(text: &str) -> DistinguishedName {
 /// clock is late.
 fn set_validity(params: &mut CertificateParams, span: Span) -> anyhow::Result<()> {
     let at = |day: Date| date_time_ymd(day.year().into(), day.month() as u8, day.day() as u8);
-    let begin = Timestamp::now().to_zoned(TimeZone::UTC).date().yesterday()?;
+    let begin = Timestamp::now().to_zoned_datetime(TimeZone::UTC).date().yesterday()?;
     (params.not_before, params.not_after) = (at(begin), at(begin.checked_add(span)?));
     Ok(())
 }

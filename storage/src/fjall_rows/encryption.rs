@@ -27,7 +27,7 @@ pub(super) fn decrypted<'a>(data_key: Option<&DataKey>, key: &[u8], stored: &'a 
         return Ok(Cow::Owned(value));
     }
 
-    let expanded = lz4_flex::decompress(&value[1..], STORED_BYTES_MAX);
+    let expanded = lz4_flex::block::decompress(&value[1..], STORED_BYTES_MAX);
     expanded.map(Cow::Owned).map_err(|error| Error::corrupt(format!("compressed row: {error}")))
 }
 
@@ -37,7 +37,7 @@ fn is_head(key: &[u8]) -> bool {
 }
 
 fn compressed(value: &[u8]) -> Option<Vec<u8>> {
-    let mut shorter = lz4_flex::compress(value);
+    let mut shorter = lz4_flex::block::compress(value);
     shorter.insert(0, COMPRESSED);
     (shorter.len() < value.len()).then_some(shorter)
 }

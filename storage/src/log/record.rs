@@ -56,7 +56,7 @@ pub(super) struct RecordHead {
 impl RecordHead {
     /// Appends the record of an entry to `out`.
     pub(super) fn encode(self, entry: &[u8], place: SegmentPlace, keys: &DiskKeys, out: &mut Vec<u8>) {
-        let compressed = (entry.len() >= COMPRESSED_BYTES_MIN).then(|| lz4_flex::compress(entry));
+        let compressed = (entry.len() >= COMPRESSED_BYTES_MIN).then(|| lz4_flex::block::compress(entry));
         let stored = compressed.as_deref().filter(|block| block.len() < entry.len()).unwrap_or(entry);
         let encrypted = keys.encrypt(&self.index.to_le_bytes(), stored);
         let stored = encrypted.as_deref().unwrap_or(stored);
@@ -111,7 +111,7 @@ impl<'a> SegmentRecord<'a> {
         if stored.len() == self.entry_bytes as usize {
             return Ok(Bytes::copy_from_slice(stored));
         }
-        lz4_flex::decompress(stored, self.entry_bytes as usize)
+        lz4_flex::block::decompress(stored, self.entry_bytes as usize)
             .map(Bytes::from)
             .map_err(|error| Error::corrupt(format!("log entry {}: {error}", self.head.index)))
     }

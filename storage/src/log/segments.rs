@@ -10,7 +10,7 @@
 use std::{collections::VecDeque, io, ops::Range};
 
 use bytes::Bytes;
-use redb::StorageBackend;
+use redb::{BackendError, StorageBackend};
 use serde::{Deserialize, Serialize};
 
 use super::record::{RecordHead, SegmentPlace, SegmentRecord};
@@ -193,7 +193,7 @@ impl TailSegment {
         Ok(records)
     }
 
-    fn grow_beyond(&mut self, offset: u32) -> io::Result<()> {
+    fn grow_beyond(&mut self, offset: u32) -> std::result::Result<(), BackendError> {
         self.file_bytes = (offset + 1).next_multiple_of(ROOM_BYTES);
         self.file.set_len(self.file_bytes.into())?;
 
@@ -204,8 +204,8 @@ impl TailSegment {
     }
 }
 
-pub(super) fn failed(source: io::Error) -> Error {
-    Error::Io { what: "log segment".into(), source }
+pub(super) fn failed(source: impl Into<io::Error>) -> Error {
+    Error::Io { what: "log segment".into(), source: source.into() }
 }
 
 #[cfg(test)]

@@ -168,7 +168,7 @@ pub(super) fn copy_state(from: &Database, to: &Database) -> Result<()> {
 /// cleanly has no such fallback: its last commit was written in two phases.
 pub(super) fn look(backend: impl StorageBackend) -> Result<Option<LogHead>> {
     let overlay = CopyOnWrite::new(backend).map_err(Error::io("log file"))?;
-    if overlay.len().map_err(Error::io("log file"))? == 0 {
+    if overlay.len().map_err(std::io::Error::from).map_err(Error::io("log file"))? == 0 {
         return Ok(None);
     }
     let database = builder().set_check_integrity_on_open(true).create_with_backend(overlay).map_err(database_error)?;

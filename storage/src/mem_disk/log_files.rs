@@ -232,11 +232,11 @@ fn beyond_end(offset: u64, bytes: usize) -> io::Error {
 }
 
 impl redb::StorageBackend for MemBackend {
-    fn len(&self) -> io::Result<u64> {
+    fn len(&self) -> Result<u64, redb::BackendError> {
         Ok(self.file()?.data.len() as u64)
     }
 
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), redb::BackendError> {
         let state = self.file()?;
         let from = offset as usize;
         let bytes = state.data.get(from..from + out.len()).ok_or_else(|| beyond_end(offset, out.len()))?;
@@ -244,7 +244,7 @@ impl redb::StorageBackend for MemBackend {
         Ok(())
     }
 
-    fn set_len(&self, len: u64) -> io::Result<()> {
+    fn set_len(&self, len: u64) -> Result<(), redb::BackendError> {
         self.state()?.spend(1)?;
         let mut state = self.file()?;
         if len > state.data.len() as u64 {
@@ -258,7 +258,7 @@ impl redb::StorageBackend for MemBackend {
         Ok(())
     }
 
-    fn sync_data(&self) -> io::Result<()> {
+    fn sync_data(&self) -> Result<(), redb::BackendError> {
         self.syncs.fetch_add(1, Ordering::Relaxed);
         self.state()?.spend(0)?;
         let mut state = self.file()?;
@@ -267,7 +267,7 @@ impl redb::StorageBackend for MemBackend {
         Ok(())
     }
 
-    fn write(&self, offset: u64, bytes: &[u8]) -> io::Result<()> {
+    fn write(&self, offset: u64, bytes: &[u8]) -> Result<(), redb::BackendError> {
         self.state()?.spend(1)?;
         let mut state = self.file()?;
         self.faults.log_write()?;
@@ -282,7 +282,7 @@ impl redb::StorageBackend for MemBackend {
         Ok(())
     }
 
-    fn close(&self) -> io::Result<()> {
+    fn close(&self) -> Result<(), redb::BackendError> {
         if let Ok(mut state) = self.state() {
             state.open = false;
         }

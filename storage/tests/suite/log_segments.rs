@@ -5,7 +5,7 @@ use std::{fs, path::Path};
 use agora_storage::{Disk, Error, LogOp, LogStore, MemDisk};
 use bytes::Bytes;
 use proptest::{collection::vec, prelude::*};
-use redb::ReadableDatabase;
+use redb::{ReadableDatabase, ReadableTable};
 use tempfile::TempDir;
 
 use crate::log::{Act, Model, act, append, identity, indexes, open_in};

@@ -64,7 +64,9 @@ impl ShopZone {
     /// Returns the beginning of the day that is `days` after the day of a time. All times are in
     /// milliseconds since the Unix epoch.
     pub fn day_start(&self, time_ms: i64, days: i32) -> i64 {
-        let day = jiff::Timestamp::from_millisecond(time_ms).unwrap_or(jiff::Timestamp::MAX).to_zoned(self.0.clone());
+        let day = jiff::Timestamp::from_millisecond(time_ms)
+            .unwrap_or(jiff::Timestamp::MAX)
+            .to_zoned_datetime(self.0.clone());
         let moved = day.date().checked_add(jiff::Span::new().days(days)).and_then(|date| self.start_of(date));
         moved.unwrap_or(time_ms)
     }
@@ -98,12 +100,12 @@ impl ShopZone {
         i64::from(self.local(time_ms).offset().seconds()) * 1_000
     }
 
-    fn local(&self, time_ms: i64) -> jiff::Zoned {
-        jiff::Timestamp::from_millisecond(time_ms).unwrap_or(jiff::Timestamp::MAX).to_zoned(self.0.clone())
+    fn local(&self, time_ms: i64) -> jiff::ZonedDateTime {
+        jiff::Timestamp::from_millisecond(time_ms).unwrap_or(jiff::Timestamp::MAX).to_zoned_datetime(self.0.clone())
     }
 
     fn start_of(&self, date: Date) -> Result<i64, jiff::Error> {
-        Ok(date.to_zoned(self.0.clone())?.timestamp().as_millisecond())
+        Ok(date.to_zoned_datetime(self.0.clone())?.timestamp().as_millisecond())
     }
 
     /// Parses a date, which means the whole day in this time zone, or a time in RFC 3339. Returns its
@@ -139,7 +141,7 @@ impl ShopZone {
     /// Writes a time with a pattern of `strftime`.
     pub fn written(&self, time_ms: i64, pattern: &str) -> String {
         let time = jiff::Timestamp::from_millisecond(time_ms).unwrap_or(jiff::Timestamp::MAX);
-        time.to_zoned(self.0.clone()).strftime(pattern).to_string()
+        time.to_zoned_datetime(self.0.clone()).strftime(pattern).to_string()
     }
 }
 

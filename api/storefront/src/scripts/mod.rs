@@ -19,7 +19,7 @@ use http::{
     HeaderMap, HeaderValue, StatusCode,
     header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, REFERRER_POLICY},
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::json;
 
 use crate::{assets::module_address, rows::StoreRows, visit::Visit};
@@ -69,7 +69,7 @@ pub fn serve(api: &ApiState, request: &Request) -> Option<Response> {
 }
 
 /// Returns the element for the head of a page, if the shop has scripts.
-pub fn loader(visit: &Visit, rows: &StoreRows) -> ApiResult<Option<Markup>> {
+pub fn loader(visit: &Visit, rows: &StoreRows) -> ApiResult<Option<Html>> {
     if visit.scripts.is_empty() {
         // The scripts of the next page must not read this address, to which a provider may have added its tokens.
         let has_scripts = rows.offers.rules.web.scripts.values().any(|script| !script.paused);

@@ -1,7 +1,7 @@
 //! The values that templates receive, their filters, and how they are printed.
 
 use agora_domain::fields::{FieldType, FieldValue};
-use maud::Markup;
+use maud::Html;
 use minijinja::{
     AutoEscape, Environment, Error, ErrorKind, Output, State, UndefinedBehavior, Value, context, filters,
     value::{StringInput, ValueKind},
@@ -13,7 +13,7 @@ const RECURSION_MAX: usize = 100;
 type CaseFilter = fn(StringInput<'_>) -> Value;
 
 /// Returns finished HTML, which is printed unchanged.
-pub fn part(markup: Markup) -> Value {
+pub fn part(markup: Html) -> Value {
     Value::from_safe_string(markup.into_string())
 }
 

@@ -5,7 +5,7 @@
 //! from a server. `maud` escapes all texts.
 
 use agora_api_base::kinds::{Colour, LookColours, logo_path};
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{DOCTYPE, Html, html};
 
 use super::{
     letter::{Letter, LetterBlock, LetterRow},
@@ -65,12 +65,12 @@ pub(super) fn page(letter: &Letter, subject: &str, wording: &Wording<'_>) -> Str
     };
     let column = html! {
         tr { td class="page store" align="center" bgcolor="#faf8f4" style="padding:32px 16px;" {
-            (PreEscaped(OUTLOOK_START))
+            (Html::from_already_escaped_const(OUTLOOK_START))
             // Clients in a browser remove the element `html` with its language.
             div lang=(wording.language.tag()) style="max-width:600px;margin:0 auto;text-align:left;" {
                 (table(&html! { (head) (card) (foot) }))
             }
-            (PreEscaped(OUTLOOK_END))
+            (Html::from_already_escaped_const(OUTLOOK_END))
         } }
     };
     let whole = html! {
@@ -82,7 +82,7 @@ pub(super) fn page(letter: &Letter, subject: &str, wording: &Wording<'_>) -> Str
                 meta name="color-scheme" content="light dark";
                 meta name="format-detection" content="telephone=no, date=no, address=no";
                 title { (subject) }
-                (PreEscaped(STYLES))
+                (Html::from_already_escaped_const(STYLES))
             }
             body class="store" style="margin:0;padding:0;background-color:#faf8f4;-webkit-text-size-adjust:100%;" {
                 div style="display:none;max-height:0;overflow:hidden;mso-hide:all;" { (preheader(letter)) }
@@ -94,7 +94,7 @@ pub(super) fn page(letter: &Letter, subject: &str, wording: &Wording<'_>) -> Str
 }
 
 /// The logo is on the colour of the storefront's header, also in dark mode, so that it stays visible.
-fn letterhead(shop: &SendingShop) -> Markup {
+fn letterhead(shop: &SendingShop) -> Html {
     let logo = shop.logo.as_ref().zip(shop.public_url.as_ref());
     let look = format!("{FONT}{BREAKS}font-size:20px;font-weight:700;");
     if logo.is_none() && shop.colours == LookColours::default() {
@@ -124,15 +124,15 @@ fn preheader(letter: &Letter) -> String {
     format!("{start}{}", "\u{a0}\u{200c}".repeat(PREHEADER_CHARS_MAX / 2))
 }
 
-fn table(rows: &Markup) -> Markup {
+fn table(rows: &Html) -> Html {
     html! { table role="presentation" width="100%" cellpadding="0" cellspacing="0" border="0" { (rows) } }
 }
 
-fn with_breaks(text: &str) -> Markup {
+fn with_breaks(text: &str) -> Html {
     html! { @for (at, line) in text.lines().enumerate() { @if at > 0 { br; } (line) } }
 }
 
-fn block(block: &LetterBlock, accent: Option<Colour>) -> Markup {
+fn block(block: &LetterBlock, accent: Option<Colour>) -> Html {
     let (class, look, content) = match block {
         LetterBlock::Heading(text) => {
             ("ink", INK, html! { h1 style="margin:0;font-size:24px;line-height:30px;font-weight:700;" { (text) } })
@@ -142,7 +142,7 @@ fn block(block: &LetterBlock, accent: Option<Colour>) -> Markup {
         LetterBlock::Legal(title, text) => (
             "dim",
             DIM,
-            html! { h2 class="rule" style={ (RULE) "margin:0;padding-top:16px;font-size:16px;" } { (title) } (PreEscaped(&text.html)) },
+            html! { h2 class="rule" style={ (RULE) "margin:0;padding-top:16px;font-size:16px;" } { (title) } (Html::from_already_escaped(text.html.clone())) },
         ),
         LetterBlock::Button { label, url } => ("ink", INK, button(label, url, accent)),
         LetterBlock::Link { label, url } => (
@@ -173,7 +173,7 @@ fn block(block: &LetterBlock, accent: Option<Colour>) -> Markup {
 }
 
 /// Outlook ignores the padding of a link, so the cell has it there.
-fn button(label: &str, url: &str, accent: Option<Colour>) -> Markup {
+fn button(label: &str, url: &str, accent: Option<Colour>) -> Html {
     // The accent is the same in dark mode.
     let class = accent.is_none().then_some("solid");
     let ground = accent.map_or_else(|| "#1c1b18".to_owned(), |accent| accent.to_string());
@@ -190,7 +190,7 @@ fn button(label: &str, url: &str, accent: Option<Colour>) -> Markup {
     }
 }
 
-fn row(row: &LetterRow, has_rule: bool) -> Markup {
+fn row(row: &LetterRow, has_rule: bool) -> Html {
     let frame = if has_rule { format!("{RULE}padding-top:10px;") } else { String::new() };
     let weight = if row.is_total { "font-weight:700;" } else { "" };
     let look = format!("{FONT}{INK}{frame}{weight}padding-bottom:8px;");

@@ -15,7 +15,7 @@ use agora_domain::{
     payments::{PayerAction, Payment},
 };
 use http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, COOKIE, REFERRER_POLICY};
-use maud::{DOCTYPE, Markup, html};
+use maud::{DOCTYPE, Html, html};
 use reqwest::Url;
 
 const SCRIPT: &str = "document.forms[0].submit()";
@@ -90,7 +90,7 @@ fn forward(url: &str) -> Reply {
     page(&html! { meta http-equiv="refresh" content={ "0;url=" (url) }; a href=(url) { "返回商户 Back to the shop" } })
 }
 
-fn page(content: &Markup) -> Reply {
+fn page(content: &Html) -> Reply {
     let page = html! { (DOCTYPE) title { "银联 UnionPay" } (content) };
     Reply::text(page.into_string(), "text/html; charset=utf-8")
         .with_header(CONTENT_SECURITY_POLICY, POLICY)
