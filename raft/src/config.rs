@@ -249,7 +249,7 @@ impl RaftConfig {
             max_payload_entries: 1024,
             // Entries are sent to the followers while the leader still writes them to its own disk.
             broadcast_submitted_on_append: Some(true),
-            backoff: "50ms 100ms 200ms ...500ms".to_owned(),
+            backoff: Some("50ms 100ms 200ms ...500ms".to_owned()),
             removed_leader_step_down: StepDownPolicy::After(150),
             // Timeout of an entire snapshot transfer; the transport has shorter ones for each step.
             install_snapshot_timeout: Duration::from_secs(3600).as_millis() as u64,

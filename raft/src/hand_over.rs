@@ -1,9 +1,8 @@
 //! Transfer of leadership.
 //!
-//! The engine cannot cancel a transfer: once it has begun, the leader rejects writes and sends no
-//! heartbeats until another node leads. So the journal is drained first, and the successor must be
-//! reachable and caught up. If no node is elected within a few seconds, this node ends its term
-//! itself.
+//! Once a transfer has begun, the leader rejects writes and sends no heartbeats until another node
+//! leads. So the journal is drained first, and the successor must be reachable and caught up. If no
+//! node is elected within a few seconds, this node ends its term itself.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -44,6 +43,8 @@ pub(crate) async fn hand_over(core: &Arc<Core>, to: Option<u64>, reason: &str) -
     let Some(term) = core.pulse.leading() else { return Ok(()) };
     tracing::info!(term, ?to, reason, "transferring leadership");
     core.pulse.set_handing_over(true);
+    // Otherwise this node would soon campaign against a slow successor. The supervisor allows it again.
+    core.raft.runtime_config().elect(false);
     core.journal.set_draining(true);
     let result = try_hand_over(core, to, term).await;
     core.journal.set_draining(false);
@@ -88,8 +89,8 @@ async fn try_hand_over(core: &Arc<Core>, to: Option<u64>, term: u64) -> Result<(
     Err(message)
 }
 
-/// Ends a transfer after which no node was elected. The engine waits for a later term without a
-/// timeout, so this creates one: this node votes for the successor in the next term. The successor
+/// Ends a transfer after which no node was elected. The engine waits for a later term,
+/// so this creates one: this node votes for the successor in the next term. The successor
 /// did not request that vote, which is safe: a node has one vote per term, and a candidate counts
 /// only the votes that it receives. After an election timeout, any node may be elected, including
 /// this one.
@@ -100,8 +101,8 @@ async fn take_back(core: &Core, term: u64, successor: u64) -> Result<(), String>
     let vote = VoteRecord { term: term + 1, node: successor, committed: false }.to_vote();
     let last_log = Some(core.log.durable_end()).filter(|at| at.index > 0).map(log_id);
     let mut request = VoteRequest::new(vote, last_log);
-    // Without this flag, the lease of this leader itself would reject the request.
-    request.leadership_transfer = true;
+    // Without this, the lease of this leader itself would reject the request.
+    request.leadership_transfer_from = Some(VoteRecord { term, node: core.who.node(), committed: true }.to_vote());
     // The engine may be blocked by a disk that hangs, which must not prevent the supervisor from
     // ending the process.
     let limit = Duration::from_millis(core.config.transfer_timeout_ms);

@@ -15,9 +15,9 @@ use openraft::{EntryPayload, OptionalSend};
 
 use crate::applier::{ApplyHandle, CommittedBatch};
 use crate::counters::Counters;
-use crate::log_store::LogHandle;
+use crate::log_store::{ContentReader, LogHandle};
 use crate::snapshot::{SnapshotHandle, Source, Template};
-use crate::types::{EngineMembership, LogId, MemberAddr, TermId, TypeConfig, log_id};
+use crate::types::{EngineMembership, LogId, Membership, TermId, TypeConfig, log_id};
 use crate::world::Exec;
 
 /// Maximum size of the entries in a batch for the apply thread, in bytes.
@@ -25,8 +25,8 @@ const BATCH_BYTES_MAX: usize = 4 * 1024 * 1024;
 /// Maximum number of entries in a batch for the apply thread.
 const BATCH_COUNT_MAX: usize = 1024;
 
-type EngineMeta = SnapshotMeta<TermId, u64, MemberAddr>;
-type EngineSnapshot = Snapshot<TermId, u64, MemberAddr, SnapshotHandle>;
+type EngineMeta = SnapshotMeta<TermId, Membership>;
+type EngineSnapshot = Snapshot<TermId, Membership, SnapshotHandle>;
 
 /// Implements the engine's trait with the apply thread.
 pub(crate) struct EngineMachine {
@@ -113,8 +113,10 @@ impl RaftStateMachine<TypeConfig> for EngineMachine {
     {
         let mut batch = CommittedBatch::new();
         let mut bytes = 0;
+        let mut contents = ContentReader::new(self.syncer.log.clone());
         while let Some(next) = entries.next().await {
             let (entry, responder) = next?;
+            let entry = contents.complete(entry)?;
             if let EntryPayload::Normal(sealed) = &entry.payload {
                 bytes += sealed.0.len();
             }

@@ -2,7 +2,7 @@
 //! completed after an interruption.
 //!
 //! Only the leader changes the membership; any other node forwards the request to it. A change of
-//! voters uses a joint configuration and takes two entries. If a leader fails between them,
+//! several voters uses a joint configuration and takes two entries. If a leader fails between them,
 //! [`reconcile`] completes the change.
 
 use std::collections::BTreeSet;
@@ -200,7 +200,7 @@ async fn promote(core: &Core, node: u64) -> Result<(), Refusal> {
     let metrics = metrics(&core.raft);
     let membership = metrics.membership_config.membership();
     if voters(membership).contains(&node) && membership.get_joint_config().len() == 1 {
-        return Ok(());
+        return check_committed(core);
     }
     if membership.get_node(&node).is_none() {
         return Err(MembershipError::NotFound(node).into());
@@ -269,7 +269,7 @@ async fn remove(core: &Core, node: u64) -> Result<(), Refusal> {
     let membership = metrics.membership_config.membership();
     if membership.get_node(&node).is_none() {
         let used = core.apply.with_progress(|progress| progress.members.used_ids.contains(&node));
-        return if used { Ok(()) } else { Err(MembershipError::NotFound(node).into()) };
+        return if used { check_committed(core) } else { Err(MembershipError::NotFound(node).into()) };
     }
     let before = voters(membership);
     let result = if before.contains(&node) {
@@ -282,6 +282,13 @@ async fn remove(core: &Core, node: u64) -> Result<(), Refusal> {
     };
     tracing::info!(node, ok = result.is_ok(), "request to remove a member processed");
     finish(result)
+}
+
+/// A repeated request finds its change in the membership, but a new leader may still discard that entry.
+fn check_committed(core: &Core) -> Result<(), Refusal> {
+    let metrics = metrics(&core.raft);
+    let is_committed = metrics.membership_config == metrics.committed_membership_config;
+    if is_committed { Ok(()) } else { Err(MembershipError::InProgress.into()) }
 }
 
 /// Pings all of these nodes and returns those that respond. Earlier responses do not count, because
@@ -366,17 +373,18 @@ fn finish(result: WriteResult) -> Result<(), Refusal> {
         }
         RaftError::APIError(ClientWriteError::PreconditionFailed(_)) => MembershipError::InProgress.into(),
         RaftError::APIError(ClientWriteError::ChangeMembershipError(error)) => match error {
-            ChangeMembershipError::InProgress(_) | ChangeMembershipError::UncommittedLeaderLog(_) => {
-                MembershipError::InProgress.into()
-            }
+            ChangeMembershipError::InProgress(_) => MembershipError::InProgress.into(),
+            // It was elected a moment ago, so the request is repeated.
+            ChangeMembershipError::UncommittedLeaderLog(_) => Refusal::NotLeader,
             ChangeMembershipError::EmptyMembership(_) => {
                 MembershipError::WouldLoseQuorum { live: 0, voters: 0, needed: 1 }.into()
             }
             ChangeMembershipError::LearnerNotFound(missing) => MembershipError::NotFound(missing.node_id).into(),
             ChangeMembershipError::NodeMetadataChanged(_)
-            | ChangeMembershipError::UnsupportedMembershipTransition(_) => {
-                MembershipError::Unknown(error.to_string()).into()
-            }
+            | ChangeMembershipError::UnsupportedMembershipTransition(_)
+            | ChangeMembershipError::UnprovenReadWriteIntersection(_)
+            | ChangeMembershipError::WriteVoterWithoutReceiveLogs(_)
+            | ChangeMembershipError::UserDefined(_) => MembershipError::Unknown(error.to_string()).into(),
         },
     })
 }

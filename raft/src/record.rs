@@ -127,9 +127,9 @@ mod tests {
     use std::collections::BTreeMap;
 
     use super::*;
-    use crate::types::MemberAddr;
+    use crate::types::{MemberAddr, Membership};
 
-    fn entry(term: u64, index: u64, payload: EntryPayload<Sealed, u64, MemberAddr>) -> Entry {
+    fn entry(term: u64, index: u64, payload: EntryPayload<Sealed, Membership>) -> Entry {
         Entry { log_id: LogId::new(term_id(term), index), payload }
     }
 

@@ -302,7 +302,7 @@ fn judge_connections(core: &Core, misplaced_since: &mut Option<u64>) -> bool {
         let observed = core.pulse.observed.read();
         core.reach.lock().is_misplaced(&observed.members.configs, now_ms)
     };
-    core.raft.runtime_config().elect(core.pulse.clock_leads() && !is_misplaced);
+    core.raft.runtime_config().elect(core.pulse.clock_leads() && !is_misplaced && !core.pulse.handing_over());
     if !is_misplaced {
         *misplaced_since = None;
         return false;

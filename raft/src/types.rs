@@ -31,7 +31,9 @@ impl RaftTypeConfig for TypeConfig {
     type Term = u64;
     type LeaderId = leader_id_std::LeaderId<u64, u64>;
     type Vote = openraft::impls::Vote<Self::LeaderId>;
-    type Payload = openraft::EntryPayload<Sealed, u64, MemberAddr>;
+    type Membership = Membership;
+    type MembershipEdit = openraft::ChangeMembers<u64, MemberAddr>;
+    type Payload = openraft::EntryPayload<Sealed, Membership>;
     type Entry = openraft::Entry<TermId, Self::Payload>;
     type AsyncRuntime = openraft_rt_tokio::TokioRuntime;
     type Responder<T>
@@ -49,10 +51,10 @@ impl RaftTypeConfig for TypeConfig {
 pub type TermId = <leader_id_std::LeaderId<u64, u64> as RaftLeaderId>::Committed;
 pub type LogId = openraft::LogId<TermId>;
 pub type Vote = openraft::impls::Vote<leader_id_std::LeaderId<u64, u64>>;
-pub type Entry = openraft::Entry<TermId, openraft::EntryPayload<Sealed, u64, MemberAddr>>;
+pub type Entry = openraft::Entry<TermId, openraft::EntryPayload<Sealed, Membership>>;
 pub type Membership = openraft::Membership<u64, MemberAddr>;
 /// The engine's membership, with the id of the log entry that set it.
-pub type EngineMembership = openraft::StoredMembership<TermId, u64, MemberAddr>;
+pub type EngineMembership = openraft::StoredMembership<TermId, Membership>;
 
 /// A proposed entry in the format of log and network (see `record`). The bytes are shared, never
 /// copied.

@@ -1,20 +1,22 @@
 //! The engine's interface to the log: its storage and reader traits, implemented with
 //! [`LogHandle`].
 
+use std::collections::VecDeque;
 use std::fmt::Debug;
 use std::io;
 use std::ops::{Bound, Range, RangeBounds};
 
 use agora_storage::codec;
 use agora_storage::log::LogOp;
+use bytes::Bytes;
 use futures_util::Stream;
 use futures_util::stream;
 use openraft::storage::{IOFlushed, RaftLogReader, RaftLogStorage};
-use openraft::{LogState, OptionalSend};
+use openraft::{EntryPayload, LogState, OptionalSend};
 
 use super::{After, LogHandle, LogTask, READ_BYTES_MAX};
 use crate::record;
-use crate::types::{Entry, LogId, TypeConfig, Vote, VoteRecord, position};
+use crate::types::{Entry, LogId, Sealed, TypeConfig, Vote, VoteRecord, position};
 
 /// Maximum size of the entries in one append request, in bytes.
 const REPLICATE_BYTES_MAX: usize = 1024 * 1024;
@@ -87,6 +89,41 @@ impl LogAdapter {
     }
 }
 
+fn remove_content(entry: &mut Entry) {
+    if let EntryPayload::Normal(sealed) = &mut entry.payload {
+        *sealed = Sealed(Bytes::new());
+    }
+}
+
+/// Gives the entries of [`LogAdapter::entries_stream`] their contents back, in the order of the log.
+pub(crate) struct ContentReader {
+    log: LogAdapter,
+    ahead: VecDeque<Entry>,
+}
+
+impl ContentReader {
+    pub(crate) fn new(log: LogHandle) -> Self {
+        Self { log: LogAdapter::new(log), ahead: VecDeque::new() }
+    }
+
+    pub(crate) fn complete(&mut self, entry: Entry) -> io::Result<Entry> {
+        // Every record has a trailer, so no real content is empty.
+        if !matches!(&entry.payload, EntryPayload::Normal(sealed) if sealed.0.is_empty()) {
+            return Ok(entry);
+        }
+
+        let index = entry.log_id.index;
+        while self.ahead.pop_front_if(|earlier| earlier.log_id.index < index).is_some() {}
+        if self.ahead.is_empty() {
+            self.ahead = self.log.read(self.log.clip(index..), READ_BYTES_MAX)?.into();
+        }
+        match self.ahead.pop_front().filter(|stored| stored.log_id == entry.log_id) {
+            Some(stored) => Ok(stored),
+            None => Err(io::Error::other(format!("log entry {} is missing: the log is damaged", index + 1))),
+        }
+    }
+}
+
 fn check_start(range: &Range<u64>, entries: Vec<Entry>) -> io::Result<Vec<Entry>> {
     match entries.first() {
         Some(first) if first.log_id.index == range.start => Ok(entries),
@@ -114,18 +151,22 @@ impl RaftLogReader<TypeConfig> for LogAdapter {
     where
         RB: RangeBounds<u64> + Clone + Debug + OptionalSend,
     {
-        // Entries are read in batches: after a restart, there may be too many to apply for the
-        // memory.
-        let reader = self.clone();
-        let rest = self.clip(range);
-        let pieces = stream::unfold(Some((reader, rest)), |state| async move {
+        // The engine collects the whole range before it applies any entry. After a restart, that may be too much for
+        // the memory, so it gets no contents. The machine reads them when it needs them.
+        let (reader, range) = (self.clone(), self.clip(range));
+        let pieces = stream::unfold(Some((reader, range)), |state| async move {
             let (reader, rest) = state?;
             if rest.is_empty() {
                 return None;
             }
             match reader.read(rest.clone(), READ_BYTES_MAX) {
-                Ok(entries) => {
+                Ok(mut entries) => {
+                    entries.iter_mut().for_each(remove_content);
                     let next = rest.start + entries.len() as u64..rest.end;
+                    if !next.is_empty() {
+                        // Heartbeats and votes use the same thread.
+                        tokio::task::yield_now().await;
+                    }
                     Some((entries.into_iter().map(Ok).collect::<Vec<_>>(), Some((reader, next))))
                 }
                 Err(error) => Some((vec![Err(error)], None)),

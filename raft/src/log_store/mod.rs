@@ -26,7 +26,7 @@ use openraft::storage::IOFlushed;
 use parking_lot::{Condvar, Mutex};
 use tokio::sync::{Notify, oneshot};
 
-pub(crate) use self::adapter::LogAdapter;
+pub(crate) use self::adapter::{ContentReader, LogAdapter};
 use self::cache::Cache;
 use self::hard_state::HardState;
 use crate::counters::Counters;

@@ -17,8 +17,8 @@ use futures_util::stream::BoxStream;
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{RPCOption, RaftNetworkFactory, RaftNetworkV2};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendResult, TransferLeaderRequest,
-    TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse,
+    VoteRequest, VoteResponse,
 };
 use openraft::storage::Snapshot;
 use openraft::{AnyError, OptionalSend};
@@ -29,7 +29,7 @@ use super::link::{Link, LinkError, Links, PeerResponse, after, wait_answer};
 use super::wire::{self, AppendAnswer, AskVote, TransferRequest, Voted, kind};
 use super::{APPEND_TIMEOUT, APPENDS_IN_FLIGHT_MAX, Lane};
 use crate::snapshot::{Sender, SnapshotHandle};
-use crate::types::{MemberAddr, TermId, TypeConfig, Vote, position};
+use crate::types::{MemberAddr, Membership, TermId, TypeConfig, Vote, position};
 
 /// Number of the next run of append requests. It lets a peer distinguish a new run from the
 /// remaining requests of a broken one.
@@ -113,7 +113,7 @@ impl Client {
         &self,
         request: &AppendEntriesRequest<TypeConfig>,
         timeout: Duration,
-    ) -> Result<StreamAppendResult<TypeConfig>, RpcError> {
+    ) -> Result<AppendResult<TypeConfig>, RpcError> {
         let body = wire::encode_append(0, request);
         let answer = self.ask(kind::HEARTBEAT, body, timeout, kind::APPENDED).await?;
         let answer: AppendAnswer = wire::decode(&answer).map_err(network)?;
@@ -124,9 +124,9 @@ impl Client {
                 let Some(at) = request.prev_log_id else {
                     return Err(network("a peer reported a log conflict for a request without a previous entry"));
                 };
-                Err(openraft::raft::StreamAppendError::Conflict(at))
+                Err(AppendError::Conflict { log_id: at, hint: None })
             }
-            AppendAnswer::HigherVote(vote) => Err(openraft::raft::StreamAppendError::HigherVote(vote.to_vote())),
+            AppendAnswer::HigherVote(vote) => Err(AppendError::HigherVote(vote.to_vote())),
         })
     }
 
@@ -150,7 +150,7 @@ impl RaftNetworkV2<TypeConfig> for Client {
         &mut self,
         request: AppendEntriesRequest<TypeConfig>,
         option: RPCOption,
-    ) -> Result<AppendEntriesResponse<TypeConfig>, RpcError> {
+    ) -> Result<AppendResult<TypeConfig>, RpcError> {
         // The engine uses `stream_append`. This method exists for completeness, and for requests
         // without entries.
         let link = self.links.get(self.target, Lane::Append).await.map_err(|error| unreachable(&error))?;
@@ -158,14 +158,14 @@ impl RaftNetworkV2<TypeConfig> for Client {
         let body = wire::encode_append(session, &request);
         let answer =
             link.call(kind::APPEND, body, after(option.hard_ttl())).await.map_err(|error| unreachable(&error))?;
-        Ok(AppendEntriesResponse::from(read_answer(answer)?))
+        read_answer(answer)
     }
 
     fn stream_append<'s, S>(
         &'s mut self,
         input: S,
         option: RPCOption,
-    ) -> BoxFuture<'s, Result<BoxStream<'s, Result<StreamAppendResult<TypeConfig>, RpcError>>, RpcError>>
+    ) -> BoxFuture<'s, Result<BoxStream<'s, Result<AppendResult<TypeConfig>, RpcError>>, RpcError>>
     where
         S: Stream<Item = AppendEntriesRequest<TypeConfig>> + OptionalSend + Unpin + 'static,
     {
@@ -207,7 +207,7 @@ impl RaftNetworkV2<TypeConfig> for Client {
     async fn full_snapshot(
         &mut self,
         vote: Vote,
-        snapshot: Snapshot<TermId, u64, MemberAddr, SnapshotHandle>,
+        snapshot: Snapshot<TermId, Membership, SnapshotHandle>,
         cancel: impl Future<Output = ReplicationClosed> + OptionalSend + 'static,
         _option: RPCOption,
     ) -> Result<SnapshotResponse<TypeConfig>, StreamingError<TypeConfig>> {
@@ -242,7 +242,7 @@ impl RaftNetworkV2<TypeConfig> for Client {
     }
 }
 
-fn read_answer((kind, body): PeerResponse) -> Result<StreamAppendResult<TypeConfig>, RpcError> {
+fn read_answer((kind, body): PeerResponse) -> Result<AppendResult<TypeConfig>, RpcError> {
     if kind != kind::APPENDED {
         return Err(network(format!("unexpected response of kind {kind} on the append lane")));
     }
@@ -274,7 +274,7 @@ struct Sent {
     has_entries: bool,
 }
 
-type AppendStep<S> = Option<(Result<StreamAppendResult<TypeConfig>, RpcError>, Option<AppendRun<S>>)>;
+type AppendStep<S> = Option<(Result<AppendResult<TypeConfig>, RpcError>, Option<AppendRun<S>>)>;
 
 impl<S: Stream<Item = AppendEntriesRequest<TypeConfig>> + Unpin> AppendRun<S> {
     async fn next(mut self) -> AppendStep<S> {
@@ -345,7 +345,7 @@ impl<S: Stream<Item = AppendEntriesRequest<TypeConfig>> + Unpin> AppendRun<S> {
     fn answered(
         self,
         answer: Result<PeerResponse, LinkError>,
-    ) -> (Result<StreamAppendResult<TypeConfig>, RpcError>, Option<AppendRun<S>>) {
+    ) -> (Result<AppendResult<TypeConfig>, RpcError>, Option<AppendRun<S>>) {
         let result = match answer {
             Ok(answer) => read_answer(answer),
             Err(error) => {

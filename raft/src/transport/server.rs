@@ -13,7 +13,7 @@ use bytes::Bytes;
 use futures_util::stream::{BoxStream, FuturesUnordered};
 use futures_util::{FutureExt, StreamExt};
 use openraft::Raft;
-use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, StreamAppendResult, TransferLeaderRequest};
+use openraft::raft::{AppendEntriesRequest, AppendResult, TransferLeaderRequest};
 use parking_lot::Mutex;
 use tokio::io::{ReadHalf, WriteHalf};
 use tokio::sync::{Semaphore, mpsc, oneshot};
@@ -26,13 +26,14 @@ use super::wire::{
     self, AppendAnswer, AskVote, Barrier, Manage, Managed, Ping, Reached, ReadIndex, TransferRequest, Voted, kind,
 };
 use super::{APPENDS_IN_FLIGHT_MAX, Lane, WRITE_TIMEOUT};
+use crate::core::metrics;
 use crate::counters::Counters;
 use crate::disk_space::DiskReport;
 use crate::machine::EngineMachine;
 use crate::peer_service::PeerService;
 use crate::status::NodeReport;
 use crate::traffic::CountedStream;
-use crate::types::{TypeConfig, log_id};
+use crate::types::{TypeConfig, VoteRecord, log_id};
 use crate::world::{BoxFuture, NetListener, NetStream, World};
 
 /// Maximum number of connections in their handshake; further ones are closed before anything is
@@ -185,6 +186,10 @@ impl Server {
         }
     }
 
+    fn own_vote(&self) -> VoteRecord {
+        (&metrics(&self.raft).vote).into()
+    }
+
     async fn control(self: Arc<Self>, from: u64, kind: u8, body: Bytes) -> (u8, Body) {
         match self.try_control(from, kind, body).await {
             Ok(answer) => answer,
@@ -197,28 +202,18 @@ impl Server {
         match kind {
             kind::HEARTBEAT => {
                 let (_, request) = wire::decode_append(body).map_err(|e| text(&e))?;
-                let answer = match self.raft.append_entries(request).await.map_err(|e| text(&e))? {
-                    AppendEntriesResponse::Success => AppendAnswer::Matches(None),
-                    AppendEntriesResponse::PartialSuccess(at) => {
-                        AppendAnswer::Matches(at.as_ref().map(crate::types::position))
-                    }
-                    // The sender knows the position that did not match, so this one is not used.
-                    AppendEntriesResponse::Conflict => {
-                        AppendAnswer::Conflict(agora_storage::meta::LogPosition { index: 1, term: 0 })
-                    }
-                    AppendEntriesResponse::HigherVote(vote) => AppendAnswer::HigherVote((&vote).into()),
-                };
+                let answer = AppendAnswer::from(self.raft.append_entries(request).await.map_err(|e| text(&e))?);
                 Ok((kind::APPENDED, wire::encode(&answer)))
             }
             kind::VOTE => {
                 let ask: AskVote = wire::decode(&body).map_err(|e| text(&e))?;
                 self.local.saw_term(from, ask.vote.term);
-                let response = self.raft.vote(ask.into_request()).await.map_err(|e| text(&e))?;
+                let response = self.raft.vote(ask.into_request(self.own_vote())).await.map_err(|e| text(&e))?;
                 Ok((kind::VOTED, wire::encode(&Voted::from(&response))))
             }
             kind::PRE_VOTE => {
                 let ask: AskVote = wire::decode(&body).map_err(|e| text(&e))?;
-                let response = self.raft.pre_vote(ask.into_request()).await.map_err(|e| text(&e))?;
+                let response = self.raft.pre_vote(ask.into_request(self.own_vote())).await.map_err(|e| text(&e))?;
                 Ok((kind::VOTED, wire::encode(&Voted::from(&response))))
             }
             kind::TRANSFER => {
@@ -322,7 +317,7 @@ impl<T> Drop for AbortOnDrop<T> {
 struct Pipeline {
     session: u32,
     requests: mpsc::Sender<AppendEntriesRequest<TypeConfig>>,
-    answers: BoxStream<'static, Result<StreamAppendResult<TypeConfig>, String>>,
+    answers: BoxStream<'static, Result<AppendResult<TypeConfig>, String>>,
     /// Ids of the requests in flight.
     ids: VecDeque<u64>,
     /// Whether an error has ended the run. Further requests of this session fail.
@@ -349,7 +344,7 @@ impl Pipeline {
 }
 
 /// The id of a request and its result.
-type Numbered = (u64, Result<StreamAppendResult<TypeConfig>, String>);
+type Numbered = (u64, Result<AppendResult<TypeConfig>, String>);
 
 async fn next_answer(pipeline: &mut Option<Pipeline>) -> Numbered {
     let Some(line) = pipeline else { return std::future::pending().await };

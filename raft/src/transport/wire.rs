@@ -14,7 +14,7 @@
 use agora_storage::codec;
 use agora_storage::meta::LogPosition;
 use bytes::{Buf, BufMut, Bytes, BytesMut};
-use openraft::raft::{AppendEntriesRequest, StreamAppendError, StreamAppendResult, VoteRequest, VoteResponse};
+use openraft::raft::{AppendEntriesRequest, AppendError, AppendResult, VoteRequest, VoteResponse};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
@@ -85,22 +85,22 @@ pub(crate) enum AppendAnswer {
     HigherVote(VoteRecord),
 }
 
-impl From<StreamAppendResult<TypeConfig>> for AppendAnswer {
-    fn from(result: StreamAppendResult<TypeConfig>) -> AppendAnswer {
+impl From<AppendResult<TypeConfig>> for AppendAnswer {
+    fn from(result: AppendResult<TypeConfig>) -> AppendAnswer {
         match result {
             Ok(matching) => AppendAnswer::Matches(matching.as_ref().map(position)),
-            Err(StreamAppendError::Conflict(at)) => AppendAnswer::Conflict(position(&at)),
-            Err(StreamAppendError::HigherVote(vote)) => AppendAnswer::HigherVote((&vote).into()),
+            Err(AppendError::Conflict { log_id: at, .. }) => AppendAnswer::Conflict(position(&at)),
+            Err(AppendError::HigherVote(vote)) => AppendAnswer::HigherVote((&vote).into()),
         }
     }
 }
 
 impl AppendAnswer {
-    pub(crate) fn into_result(self) -> StreamAppendResult<TypeConfig> {
+    pub(crate) fn into_result(self) -> AppendResult<TypeConfig> {
         match self {
             AppendAnswer::Matches(at) => Ok(at.map(log_id)),
-            AppendAnswer::Conflict(at) => Err(StreamAppendError::Conflict(log_id(at))),
-            AppendAnswer::HigherVote(vote) => Err(StreamAppendError::HigherVote(vote.to_vote())),
+            AppendAnswer::Conflict(at) => Err(AppendError::Conflict { log_id: log_id(at), hint: None }),
+            AppendAnswer::HigherVote(vote) => Err(AppendError::HigherVote(vote.to_vote())),
         }
     }
 }
@@ -118,15 +118,18 @@ impl From<&VoteRequest<TypeConfig>> for AskVote {
         AskVote {
             vote: (&request.vote).into(),
             last_log: request.last_log_id.as_ref().map(position),
-            transfer: request.leadership_transfer,
+            transfer: request.leadership_transfer_from.is_some(),
         }
     }
 }
 
 impl AskVote {
-    pub(crate) fn into_request(self) -> VoteRequest<TypeConfig> {
+    /// A transfer ends only the lease of the leader that has begun it. The request does not name that leader, but its
+    /// term is the previous one, and a term has one leader.
+    pub(crate) fn into_request(self, own: VoteRecord) -> VoteRequest<TypeConfig> {
         let mut request = VoteRequest::new(self.vote.to_vote(), self.last_log.map(log_id));
-        request.leadership_transfer = self.transfer;
+        let is_from_own_leader = self.transfer && own.committed && self.vote.term.checked_sub(1) == Some(own.term);
+        request.leadership_transfer_from = is_from_own_leader.then(|| own.to_vote());
         request
     }
 }
