@@ -175,7 +175,7 @@ async fn add_learner(core: &Core, member: Member) -> Result<(), Refusal> {
     let addr = MemberAddr { peer_addr: member.peer_addr, http_addr: member.http_addr };
     if let Some(known) = metrics.membership_config.membership().get_node(&member.id) {
         if *known == addr {
-            return Ok(());
+            return check_committed(core);
         }
         // If this node never reached the member, the first request had a wrong address. Otherwise,
         // the request is about another node with the same id.
