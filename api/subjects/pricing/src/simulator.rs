@@ -16,7 +16,7 @@ use agora_api_base::{
         inputs::{GivenTime, UpperCode},
     },
     response::{
-        problem::{ApiResult, Problem},
+        problem::{ApiResult, FieldError, Problem},
         typed::Json,
     },
     shared::{bill_views::QuoteView, purchase_body::PurchaseBody, settings::settings_in},
@@ -122,7 +122,8 @@ async fn simulate(call: Call, sent: SentBody<SimulationBody>) -> ApiResult<Json<
 
 /// Returns the body of a quote. Flattening it into [`SimulationBody`] would accept unknown fields.
 fn without_simulation_fields(bytes: &[u8]) -> ApiResult<Vec<u8>> {
-    let mut fields: BTreeMap<String, &RawValue> = serde_json::from_slice(bytes).map_err(Problem::storage)?;
+    let mut fields: BTreeMap<String, &RawValue> = serde_json::from_slice(bytes)
+        .map_err(|error| Problem::invalid(FieldError::body("", "INVALID", ErrorText::verbatim(&error))))?;
     for name in SIMULATION_FIELDS {
         fields.remove(name);
     }
