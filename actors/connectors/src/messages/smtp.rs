@@ -10,9 +10,10 @@ use std::{
 use agora_domain::{ErrorText, messages::MessageFault, typed::with_ascii_domain};
 use lettre::{
     Address, Message,
+    address::Envelope,
     message::{
-        Attachment, Body, Mailbox, MultiPart, SinglePart,
-        header::{ContentTransferEncoding, ContentType, HeaderName, HeaderValue},
+        Attachment, Body, Mailbox, Mailboxes, MultiPart, SinglePart,
+        header::{self, ContentTransferEncoding, ContentType, HeaderName, HeaderValue},
     },
     transport::smtp::{
         Error as SmtpError,
@@ -168,8 +169,12 @@ impl SmtpRelay {
     fn compose(&self, message: &OutgoingMessage, recipient: &Address, now_ms: i64) -> Result<Vec<u8>, SendFailure> {
         let name = one_line(self.from_name.as_deref().unwrap_or(&message.sender_name));
         let id = message.id.replace(|letter: char| !letter.is_ascii_alphanumeric() && letter != '_', "-");
+        let sender = Mailbox::new((!name.is_empty()).then_some(name), self.from.clone());
+        let failed = |error| SendFailure::Final(format!("cannot write the e-mail: {error}").into());
+        // The builder would check the addresses again, by stricter rules than `address`. The sender is set afterwards.
         let mut builder = Message::builder()
-            .from(Mailbox::new((!name.is_empty()).then_some(name), self.from.clone()))
+            .from(Address::new_dangerous("sender", "example.com").into())
+            .envelope(Envelope::new(None, vec![recipient.clone()]).map_err(failed)?)
             .to(Mailbox::new(None, recipient.clone()))
             .subject(one_line(&message.subject))
             .message_id(Some(format!("<{id}@{}>", self.from.domain())))
@@ -191,9 +196,9 @@ impl SmtpRelay {
             Some(html) => builder.multipart(MultiPart::alternative_plain_html(message.text.clone(), html.clone())),
             None => builder.singlepart(SinglePart::plain(message.text.clone())),
         };
-        built
-            .map(|mail| mail.formatted())
-            .map_err(|error| SendFailure::Final(format!("cannot write the e-mail: {error}").into()))
+        let mut mail = built.map_err(failed)?;
+        mail.headers_mut().set(header::From::from(Mailboxes::from(sender)));
+        Ok(mail.formatted())
     }
 
     async fn reuse(&self, now_ms: i64) -> Option<AsyncSmtpConnection> {
@@ -325,7 +330,14 @@ pub fn recipient_of(message: &OutgoingMessage) -> Result<Address, SendFailure> {
 }
 
 fn address(text: &str) -> Option<Address> {
-    if text.contains(char::is_control) { None } else { with_ascii_domain(text).parse().ok() }
+    if text.contains(char::is_control) {
+        return None;
+    }
+
+    // Private domains may have an underscore, which the library refuses.
+    let text = with_ascii_domain(text);
+    let (user, domain) = text.rsplit_once('@')?;
+    Address::new(user, domain.replace('_', "x")).ok().map(|_| Address::new_dangerous(user, domain))
 }
 
 fn one_line(text: &str) -> String {

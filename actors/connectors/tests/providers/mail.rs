@@ -77,6 +77,17 @@ async fn an_international_domain_is_sent_in_ascii() {
 }
 
 #[tokio::test]
+async fn a_private_domain_may_have_an_underscore() {
+    let mut server = FakeMailServer::start(MailSecurity::None);
+    let [shop, ada] = ["shop@mail_relay.corp", "ada@front_office.corp"];
+    relay(&server, &[("from_address", shop), ("reply_to", shop)]).send(&to(ada), NOW_MS).await.unwrap();
+
+    let mail = server.mails.try_recv().unwrap();
+    assert_eq!(["from", "reply-to", "to"].map(|name| mail.headers[name].as_str()), [shop, shop, ada]);
+    assert_eq!(mail.recipient, ada);
+}
+
+#[tokio::test]
 async fn only_a_refusal_of_the_recipient_is_final() {
     let mut server = FakeMailServer::start(MailSecurity::None);
     let right = relay(&server, &[]);
