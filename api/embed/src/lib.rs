@@ -96,7 +96,7 @@ pub fn embed(name: &str, bundle: &Bundle<'_>) -> io::Result<()> {
     fs::write(out.join(format!("{name}.rs")), list)
 }
 
-/// Removes indentation, also within template literals, and comments that have lines of their own,
+/// Removes indentation, also within template literals, casts, and comments that have lines of their own,
 /// from JavaScript or CSS. The formatter never begins a line of code with such a comment.
 fn compacted(code: &str) -> String {
     let mut kept = String::with_capacity(code.len());
@@ -109,15 +109,24 @@ fn compacted(code: &str) -> String {
             // Code after a comment, such as a cast.
             if begins && is_comment && text.contains("*/") {
                 is_comment = false;
-                kept.push_str(text);
-                kept.push('\n');
+                push_without_types(&mut kept, text);
             }
         } else if !text.starts_with("//") && !text.is_empty() {
-            kept.push_str(text);
-            kept.push('\n');
+            push_without_types(&mut kept, text);
         }
     }
     kept
+}
+
+fn push_without_types(kept: &mut String, mut line: &str) {
+    while let Some((code, comment)) = line.split_once("/** @")
+        && let Some((_, rest)) = comment.split_once("*/ ")
+    {
+        kept.push_str(code);
+        line = rest;
+    }
+    kept.push_str(line);
+    kept.push('\n');
 }
 
 fn walk(path: &Path, files: &mut Vec<PathBuf>) -> io::Result<()> {
