@@ -408,7 +408,8 @@ test(`a German shop fulfils its duties and is paid after at most ${COMPLETE_INPU
   await page.getByRole('link', { name: 'Agents Not in use' }).click();
   await page.getByLabel('Work with agents').check();
   await press('Save');
-  await said('Saved');
+  // The same message may still be there from the webhook.
+  await page.getByRole('button', { name: 'Save', exact: true }).waitFor({ state: 'detached' });
   await open('/');
   await page.locator('.side-link', { hasText: 'Agents' }).waitFor();
   await open('/staff');
