@@ -14,6 +14,7 @@ use http::{
     },
 };
 
+pub use crate::response::reply::header_value;
 use crate::response::{problem::ApiResult, reply::Reply};
 
 /// Sizes of JSON that are worth compressing, and take at most a few milliseconds.
@@ -203,12 +204,6 @@ fn gzip(text: &str, level: Compression) -> Option<Vec<u8>> {
     packed.extend_from_slice(&checksum.sum().to_le_bytes());
     packed.extend_from_slice(&checksum.amount().to_le_bytes());
     Some(packed)
-}
-
-/// Returns `None` if the text has a control character. Unlike `HeaderValue::try_from`, it accepts more than ASCII, as
-/// browsers do in addresses and file names.
-pub fn header_value(text: &str) -> Option<HeaderValue> {
-    HeaderValue::from_bytes(text.as_bytes()).ok()
 }
 
 /// Returns a response with the headers that all have.

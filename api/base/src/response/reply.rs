@@ -24,7 +24,6 @@ use crate::{
         problem::{ApiResult, Code, Details, Problem, Success},
         text::Trace,
     },
-    web::header_value,
 };
 
 const X_TRACE_ID: HeaderName = HeaderName::from_static("x-trace-id");
@@ -46,6 +45,12 @@ const HEADERS_MAX: usize = 12;
 
 const JSON: HeaderValue = HeaderValue::from_static("application/json");
 const PROBLEM_JSON: HeaderValue = HeaderValue::from_static("application/problem+json");
+
+/// Returns `None` if the text has a control character. Unlike `HeaderValue::try_from`, it accepts more than ASCII, as
+/// browsers do in addresses and file names.
+pub fn header_value(text: &str) -> Option<HeaderValue> {
+    HeaderValue::from_bytes(text.as_bytes()).ok()
+}
 
 /// A success response, before its conversion to HTTP.
 #[derive(Debug)]
