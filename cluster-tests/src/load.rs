@@ -105,7 +105,7 @@ pub async fn rush(client: &Client, body: &Value, count: usize, connections: usiz
             tokio::spawn(async move {
                 let mut orders = Orders::default();
                 while next.fetch_add(1, Ordering::Relaxed) < count {
-                    orders.all.push(buy(&client, buyer, &body).await);
+                    orders.all.push(buy_in_rush(&client, buyer, &body, &next).await);
                 }
                 orders
             })
@@ -114,9 +114,23 @@ pub async fn rush(client: &Client, body: &Value, count: usize, connections: usiz
     join(buyers).await
 }
 
-async fn buy(client: &Client, first: usize, body: &Value) -> Settled {
-    let call = Call::post_with_key("/orders", &fresh_key(), body.clone()).timeout(Duration::from_secs(8));
-    client.settle(first, &call, PATIENCE).await
+/// Admission has no queue, so one buyer may be turned away for as long as the others get their orders through.
+async fn buy_in_rush(client: &Client, first: usize, body: &Value, next: &AtomicUsize) -> Settled {
+    let call = new_order(body);
+    let mut attempts = Vec::new();
+    loop {
+        let next_before = next.load(Ordering::Relaxed);
+        let mut order = client.settle(first, &call, PATIENCE).await;
+        let is_turned_away = order.attempts.iter().all(|attempt| attempt.reply.label() == "503 OVERLOADED");
+        attempts.append(&mut order.attempts);
+        if !is_turned_away || next.load(Ordering::Relaxed) == next_before {
+            return Settled { attempts, ..order };
+        }
+    }
+}
+
+fn new_order(body: &Value) -> Call {
+    Call::post_with_key("/orders", &fresh_key(), body.clone()).timeout(Duration::from_secs(8))
 }
 
 async fn join(buyers: Vec<JoinHandle<Orders>>) -> Orders {
@@ -152,7 +166,7 @@ impl Crowd {
                 let mut orders = Orders::default();
                 let mut turn = buyer;
                 while !stop.load(Ordering::Relaxed) {
-                    let settled = buy(&client, turn, &body).await;
+                    let settled = client.settle(turn, &new_order(&body), PATIENCE).await;
                     if settled.verdict == Verdict::Applied {
                         accepted.fetch_add(1, Ordering::Relaxed);
                     }
