@@ -128,6 +128,8 @@ pub struct RaftConfig {
     /// Maximum difference between a node's clock and the median of the voters' clocks, in
     /// milliseconds.
     pub clock_skew_max_ms: i64,
+    /// Whether log time follows the voters' clocks over any distance, without evidence.
+    pub trusts_clocks: bool,
     /// Time after which a leader ends its term if no successor was elected, in milliseconds.
     pub transfer_timeout_ms: u64,
     /// Time for which a start waits for a peer's snapshot when the rows are lost, in milliseconds.
@@ -171,6 +173,7 @@ impl Default for RaftConfig {
             stall_hand_over_ms: 500,
             stall_exit_ms: 10_000,
             clock_skew_max_ms: 1_000,
+            trusts_clocks: false,
             transfer_timeout_ms: 3_000,
             rebuild_timeout_ms: 30_000,
             founder_listen_ms: 0,

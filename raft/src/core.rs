@@ -39,6 +39,9 @@ pub(crate) trait JournalControl: Send + Sync + 'static {
     fn reign_number(&self) -> Option<u64>;
     fn feature_level(&self) -> u32;
     fn raise_feature_level(&self, to: Option<u32>);
+    fn holds_time(&self) -> bool;
+    fn compare_time(&self);
+    fn now_ms(&self) -> i64;
     fn stop(&self);
 }
 
@@ -73,6 +76,18 @@ impl<O: Send + 'static> JournalControl for ReignGate<O> {
 
     fn raise_feature_level(&self, to: Option<u32>) {
         ReignGate::raise_feature_level(self, to);
+    }
+
+    fn holds_time(&self) -> bool {
+        ReignGate::holds_time(self)
+    }
+
+    fn compare_time(&self) {
+        ReignGate::compare_time(self);
+    }
+
+    fn now_ms(&self) -> i64 {
+        ReignGate::now_ms(self)
     }
 
     fn stop(&self) {

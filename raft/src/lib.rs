@@ -91,7 +91,9 @@ pub use crate::error::{
 pub use crate::fencing::{FENCED, promoted_lineage, succeeds};
 pub use crate::founding::{FOUNDED_GENERATION, found_node, founding_members};
 pub use crate::identity::SECOND_SHOP;
-pub use crate::journal::{JOURNAL_WAIT_MAX, Journal, Pending, Placed, Reign};
+pub use crate::journal::{
+    ClockGap, GapState, JOURNAL_WAIT_MAX, Journal, Pending, Placed, Reign, TimeEvidence, contradict,
+};
 pub use crate::lineage::{Restore, RestoreId, log_end, lost_seconds, read_log, survivor, voters_in, voters_of};
 pub use crate::node::RaftNode;
 pub use crate::peer_service::PeerService;

@@ -11,9 +11,9 @@ use crate::record;
 const UNTIMED_MAX: u64 = 64;
 
 /// Returns the last index up to `synced` whose entry is too old, or `purged` if there is none. A wrong
-/// clock can only make a peer need a snapshot.
+/// time can only make a peer need a snapshot.
 pub(crate) fn expired_upto(core: &Core, purged: u64, synced: u64) -> u64 {
-    let oldest_ms = core.world.clock.wall_ms().saturating_sub_unsigned(core.config.log_age_ms_max);
+    let oldest_ms = core.journal.now_ms().saturating_sub_unsigned(core.config.log_age_ms_max);
     let (mut expired, mut last) = (purged, synced);
     // In a busy cluster, the first entry already ends the search.
     let mut next = purged + 1;

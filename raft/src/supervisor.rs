@@ -17,6 +17,7 @@ use futures_util::stream::FuturesUnordered;
 use crate::core::Core;
 use crate::divergence::{Verdict, compare_as_member};
 use crate::hand_over::hand_over;
+use crate::journal::GAP_MS_MIN;
 use crate::log_age::expired_upto;
 use crate::membership::{Joint, reconcile};
 use crate::ping::{ping, request_reached};
@@ -52,6 +53,9 @@ const PURGE_BYTES_MAX: u64 = 64 * 1024 * 1024;
 const AGE_SEARCHES: u64 = 1_000;
 /// Interval between two checks whether a checkpoint is due.
 const CHECKPOINT_INTERVAL: Duration = Duration::from_millis(50);
+/// Interval between the checkpoints of an idle leader, in milliseconds. After a longer silence of the log, a
+/// restart would look like a jump of the clocks.
+const IDLE_CHECKPOINT_MS: u64 = GAP_MS_MIN.unsigned_abs() / 3;
 /// Time for which two differing states wait for the report of a third node, in milliseconds.
 const UNDECIDED_MS: u64 = 1_000;
 /// Time in which peers learn that this node's rows are damaged before it exits, in milliseconds, so
@@ -258,6 +262,7 @@ pub(crate) async fn judge_peers(core: Arc<Core>) {
         core.heard.lock().retain(|node, _| peers.contains(node));
         core.reach.lock().set_peers(&peers, core.pulse.now_ms());
         judge_clock(&core);
+        core.journal.compare_time();
         judge_states(&core, &mut undecided_since);
         log_changes(&core, &mut logged);
         let is_misplaced = judge_connections(&core, &mut misplaced_since);
@@ -395,8 +400,10 @@ pub(crate) async fn checkpoints(core: Arc<Core>) {
             continue;
         }
         let now = core.pulse.now_ms();
+        let is_silent = now.saturating_sub(last_ms) >= IDLE_CHECKPOINT_MS && core.journal.holds_time();
         let body = core.apply.with_progress(|progress| {
-            let due = progress.since_checkpoint >= core.config.checkpoint_entries
+            let due = is_silent
+                || progress.since_checkpoint >= core.config.checkpoint_entries
                 || progress.since_checkpoint > 0 && now.saturating_sub(last_ms) >= core.config.checkpoint_ms;
             due.then_some(CheckpointBody {
                 index: progress.applied.index,

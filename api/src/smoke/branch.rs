@@ -56,7 +56,8 @@ pub fn run(live: &ApiState, assemble: Assemble, work: impl AsyncFnOnce(ApiState,
 
 async fn start(live: &ApiState, disk: MemDisk) -> ApiResult<Shop> {
     let world = World { net: Arc::new(NoNetwork), exec: Exec::Inline, ..World::real(Arc::new(disk)) };
-    let raft = RaftConfig { node_id: live.node, cluster: NAME.to_owned(), ..RaftConfig::default() };
+    let raft =
+        RaftConfig { node_id: live.node, cluster: NAME.to_owned(), trusts_clocks: true, ..RaftConfig::default() };
     // Nothing becomes due in a branch.
     let (settings, timer_tick_ms) = (live.shop.default_settings(), u64::from(u32::MAX));
     let config = ShopConfig { settings, timer_tick_ms, ..ShopConfig::default() };

@@ -1,5 +1,7 @@
 //! The state of the journal, and all code that changes it.
 
+mod time;
+
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,6 +16,7 @@ use parking_lot::Mutex;
 use tokio::sync::{Notify, mpsc, oneshot, watch};
 
 use super::answer::{Accepted, Waiter};
+use super::clock_gap::{GapKeeper, GapState, TimeOrigins};
 use super::level::Level;
 use super::log_time::LogTime;
 use super::pace::Pace;
@@ -66,6 +69,7 @@ pub(crate) struct Settings {
     /// Highest feature level that this program supports.
     pub(crate) feature_level: u32,
     pub(crate) clock_skew_max_ms: i64,
+    pub(crate) trusts_clocks: bool,
 }
 
 impl Settings {
@@ -79,6 +83,7 @@ impl Settings {
             queue_count_max: config.queue_count_max,
             queue_bytes_max: config.queue_bytes_max,
             clock_skew_max_ms: config.clock_skew_max_ms,
+            trusts_clocks: config.trusts_clocks,
             feature_level,
         }
     }
@@ -102,6 +107,8 @@ pub(crate) struct ReignGate<O> {
     /// Wakes tasks that wait until no entry is in flight.
     came_back: Notify,
     reign: watch::Sender<Option<Reign>>,
+    gap: watch::Sender<Option<GapState>>,
+    origins: TimeOrigins,
     answers: mpsc::UnboundedSender<Answers<O>>,
 }
 
@@ -123,6 +130,7 @@ struct GateState<O> {
     last_time_ms: i64,
     /// Log time as it advances between entries.
     log_time: LogTime,
+    gap: GapKeeper,
     /// Whether log time differs too much from this node's wall clock, which has been logged.
     differs: bool,
     level: Level,
@@ -185,6 +193,7 @@ impl<O: Send + 'static> ReignGate<O> {
                 last_sequence,
                 last_time_ms: 0,
                 log_time: LogTime::default(),
+                gap: GapKeeper::default(),
                 differs: false,
                 level,
                 draining: false,
@@ -193,6 +202,8 @@ impl<O: Send + 'static> ReignGate<O> {
             work: Notify::new(),
             came_back: Notify::new(),
             reign: watch::Sender::new(None),
+            gap: watch::Sender::new(None),
+            origins: TimeOrigins::default(),
             answers,
         };
         (Arc::new(gate), receiver)
@@ -373,76 +384,6 @@ impl<O: Send + 'static> ReignGate<O> {
         self.state.lock().level.has_applied_entry()
     }
 
-    /// Returns the current log time on a leader, and the log time of the last entry on other nodes.
-    pub(crate) fn log_time_ms(&self) -> i64 {
-        let state = self.state.lock();
-        if state.reign.is_none() && state.fence.is_none() {
-            return state.last_time_ms;
-        }
-        self.time_now(&state)
-    }
-
-    /// Returns log time minus this node's wall clock, in milliseconds; `None` unless this node
-    /// leads a reign.
-    pub(crate) fn clock_difference_ms(&self) -> Option<i64> {
-        let state = self.state.lock();
-        state.reign.map(|_| self.difference_ms(&state))
-    }
-
-    fn difference_ms(&self, state: &GateState<O>) -> i64 {
-        self.time_now(state).saturating_sub(self.clock.wall_ms())
-    }
-
-    fn time_now(&self, state: &GateState<O>) -> i64 {
-        state.log_time.at_ms(self.clock.monotonic()).max(state.last_time_ms)
-    }
-
-    /// Returns the log time of a new entry: the current one, but later than that of the last entry.
-    /// If entries are proposed at more than a thousand per second, several share a millisecond, so
-    /// that log time does not run away from the clocks.
-    fn stamp(&self, state: &mut GateState<O>) -> i64 {
-        let now = state.log_time.at_ms(self.clock.monotonic());
-        let next = state.last_time_ms + 1;
-        if next - now <= self.settings.clock_skew_max_ms / 2 {
-            state.last_time_ms = now.max(next);
-        }
-        state.last_time_ms
-    }
-
-    /// Steers log time towards the voters' clocks. If it is too far behind them, the reign ends,
-    /// and the next one begins at their time.
-    fn follow_clocks(&self, state: &mut GateState<O>) {
-        let skew_max_ms = self.settings.clock_skew_max_ms;
-        let time = self.pulse.compare_clocks(&*self.clock, self.settings.node).time(skew_max_ms);
-        let now = self.clock.monotonic();
-        state.log_time.steer(now, time);
-        if state.reign.is_none() {
-            return;
-        }
-        self.log_difference(state);
-        if state.log_time.behind_ms(now) > skew_max_ms {
-            self.end_reign_locked(state, "log time is behind the voters' clocks");
-        }
-    }
-
-    /// Logs when log time begins to differ too much from the wall clock, and when they agree again.
-    /// To agree, they must be within half the limit, so that a difference close to the limit is
-    /// logged only once.
-    fn log_difference(&self, state: &mut GateState<O>) {
-        let difference_ms = self.difference_ms(state);
-        let tolerated_ms = self.settings.clock_skew_max_ms / if state.differs { 2 } else { 1 };
-        let differs = difference_ms.abs() > tolerated_ms;
-        if differs && !state.differs {
-            tracing::warn!(
-                difference_ms,
-                "log time differs from the wall clock of this node; correcting it as far as the voters' clocks agree"
-            );
-        } else if state.differs && !differs {
-            tracing::info!(difference_ms, "log time agrees with the wall clock of this node again");
-        }
-        state.differs = differs;
-    }
-
     /// Whether the queue may become an entry now, or only after an entry in flight has completed.
     fn may_close(&self, state: &GateState<O>) -> bool {
         let settings = &self.settings;
@@ -517,7 +458,7 @@ impl<O: Send + 'static> ReignGate<O> {
         let may = self.pulse.quorum_fresh() && self.pulse.clock_leads() && self.pulse.diverged().is_none();
         // Without the clocks of a majority, the reign might begin in the past: at the time of the
         // last entry.
-        let is_known = state.log_time.has_target() && state.level.is_known(term);
+        let is_known = state.log_time.has_target() && state.level.is_known(term) && !self.awaits_witness(state);
         if state.fence.is_some() || state.draining || !may || !is_known {
             return None;
         }
@@ -694,18 +635,6 @@ impl<O: Send + 'static> OnApplied<O> for ReignGate<O> {
 }
 
 impl<O: Send + 'static> ReignGate<O> {
-    /// Advances log time after an entry of another leader was applied. It continues from the
-    /// entry's time, but on a leader it never goes back.
-    fn pass_time(&self, state: &mut GateState<O>, entry_time_ms: i64) {
-        let now = self.clock.monotonic();
-        state.last_time_ms = state.last_time_ms.max(entry_time_ms);
-        if state.leading.is_some() {
-            state.log_time.pass(now, entry_time_ms);
-        } else {
-            state.log_time.follow(now, entry_time_ms);
-        }
-    }
-
     /// Handles an applied fence, whichever node proposed it.
     fn on_fence(&self, state: &mut GateState<O>, at: LogPosition, header: &EntryHeader, number: u64) {
         let ours = header.node == self.settings.node && state.fence == Some(header.sequence);

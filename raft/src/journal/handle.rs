@@ -10,6 +10,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Instant;
 
 use super::answer::Placed;
+use super::clock_gap::{ClockGap, GapState, TimeEvidence};
 use super::gate::{Answers, Reign, ReignGate};
 use crate::barrier::Barriers;
 use crate::error::{BarrierError, Lost, Refused};
@@ -73,6 +74,33 @@ impl<O: Send + 'static> Journal<O> {
     /// entry.
     pub fn log_time_ms(&self) -> i64 {
         self.gate.log_time_ms()
+    }
+
+    /// Returns the present time on any node, in milliseconds since the Unix epoch: that of its clock,
+    /// or log time as it continues from the last entry if the two contradict each other.
+    pub fn now_ms(&self) -> i64 {
+        self.gate.now_ms()
+    }
+
+    /// Returns the time that parties outside the cluster probably have: that of this node's clock, or
+    /// of a witness that contradicts it.
+    pub fn outside_ms(&self) -> i64 {
+        self.gate.outside_ms()
+    }
+
+    /// Returns the gap between log time and the voters' clocks, if they contradict each other.
+    pub fn clock_gap(&self) -> Option<ClockGap> {
+        self.gate.clock_gap()
+    }
+
+    pub fn gap_watch(&self) -> watch::Receiver<Option<GapState>> {
+        self.gate.gap_watch()
+    }
+
+    /// Reports the evidence about clocks that now show `clock_ms`. It has no effect if they have jumped
+    /// again. Each node needs its own, and only that of the leader moves log time.
+    pub fn weigh(&self, clock_ms: i64, evidence: TimeEvidence) {
+        self.gate.weigh(clock_ms, evidence);
     }
 
     /// Returns log time minus the wall clock of this node, in milliseconds: positive if log time is

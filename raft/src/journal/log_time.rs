@@ -9,6 +9,7 @@
 //! - **Ahead of that time**, log time cannot go back, since no entry is earlier than the last. It
 //!   does not stop either, but runs at half speed. So it is right again after twice the difference,
 //!   and until then an order lives at most twice as long.
+//! - **Far from that time**, log time waits for evidence first ([`super::clock_gap`]).
 //! - **Without an agreed time**, because two clocks disagree, log time follows the monotonic clock
 //!   alone. It cannot leap, so no order expires and no stored response is deleted too early.
 

@@ -15,11 +15,12 @@
 //!   was applied first (from then on, apply rejects entries of older reigns). Until then, the
 //!   outcome of an entry that the engine discarded is unknown.
 //! - **Log time** follows the voters' clocks as far as they agree, and grows with every entry
-//!   (`log_time.rs`).
+//!   (`log_time.rs`). It follows a large jump only with evidence (`clock_gap.rs`).
 //! - **Quorum.** Without a recent response from a majority, proposals are rejected with `NoQuorum`,
 //!   which means that they are definitely not applied.
 
 mod answer;
+mod clock_gap;
 mod gate;
 mod handle;
 mod level;
@@ -29,6 +30,7 @@ mod pace;
 mod tests;
 
 pub use self::answer::Placed;
+pub use self::clock_gap::{ClockGap, GAP_MS_MIN, GapState, TimeEvidence, contradict};
 pub use self::gate::Reign;
 pub(crate) use self::gate::{ReignGate, Settings};
 pub(crate) use self::handle::deliver;
