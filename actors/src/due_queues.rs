@@ -18,6 +18,7 @@ use agora_storage::rows::Rows;
 use futures_util::future::join_all;
 
 use crate::{
+    doubt,
     due_rows::{Attempted, DueRow, SkippedRows, due_rows, is_still_due},
     leader::Leader,
     metrics::ShopCounters,
@@ -195,8 +196,17 @@ async fn release_together(leader: &Leader, reign: u64, rows: &[DueRow]) -> Optio
     })
 }
 
+/// An order that was placed while log time was held keeps its whole time to pay after the leap.
+fn has_time_left(leader: &Leader, order: Uid, expire_ms: i64) -> bool {
+    let now_ms = leader.node.journal().log_time_ms();
+    doubt::leaps(&leader.node).is_ok_and(|leaps| now_ms < expire_ms + leaps.backdating_ms(order.time_ms(), now_ms))
+}
+
 async fn process_one(leader: &Leader, reign: u64, work: DueWork, row: DueRow) -> Attempted {
     let (at_ms, id) = (row.0, Uid(row.1));
+    if work == DueWork::Expiries && has_time_left(leader, id, at_ms) {
+        return Attempted::Refused;
+    }
     let rows = || leader.node.raft.rows();
     let command = match work.command(rows().as_ref(), row) {
         Ok(Some(command)) => command,

@@ -9,7 +9,7 @@ use std::{sync::Arc, time::Duration};
 
 use agora_raft::BoxFuture;
 
-use crate::{leader::Leader, node::ShopNode};
+use crate::{doubt, leader::Leader, node::ShopNode};
 
 /// Time after which a job that has returned begins again.
 const RESTART_PAUSE: Duration = Duration::from_secs(5);
@@ -27,20 +27,34 @@ pub struct Job {
 
 impl Job {
     /// Returns the current log time, in milliseconds since the Unix epoch. Unlike
-    /// [`crate::Shop::wall_ms`], it is never earlier than the time of an applied entry.
+    /// [`crate::Shop::now_ms`], it is never earlier than the time of an applied entry.
     pub fn log_time_ms(&self) -> i64 {
         self.leader.node.journal().log_time_ms()
     }
 }
 
+/// The behaviour of a job while the time is in doubt.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum InDoubt {
+    Waits,
+    Continues,
+}
+
 /// See [`crate::Shop::start_job`].
-pub(crate) fn start_on_leader(leader: &Arc<Leader>, name: &'static str, work: Box<dyn Fn(Job) -> JobRun + Send>) {
+pub(crate) fn start_on_leader(
+    leader: &Arc<Leader>,
+    name: &'static str,
+    in_doubt: InDoubt,
+    work: Box<dyn Fn(Job) -> JobRun + Send>,
+) {
     let leader = Arc::clone(leader);
     tokio::spawn(async move {
         let (mut stopping, mut reigns) = (leader.node.stopping(), leader.node.journal().reign_watch());
         loop {
             let current = reigns.borrow_and_update().map(|reign| reign.number);
-            let run: JobRun = match current {
+            let heeds_doubt = current.is_some() && in_doubt == InDoubt::Waits;
+            let waits = heeds_doubt && doubt::is_time_in_doubt(&leader.node);
+            let run: JobRun = match current.filter(|_| !waits) {
                 Some(reign) => work(Job { leader: Arc::clone(&leader), reign }),
                 None => Box::pin(std::future::pending()),
             };
@@ -48,6 +62,7 @@ pub(crate) fn start_on_leader(leader: &Arc<Leader>, name: &'static str, work: Bo
                 biased;
                 _ = stopping.wait_for(|stop| *stop) => return,
                 next = reigns.wait_for(|now| now.map(|now| now.number) != current) => if next.is_err() { return },
+                () = doubt::changed(&leader.node, waits), if heeds_doubt => {}
                 () = run_and_pause(name, run) => {}
             }
         }

@@ -54,6 +54,7 @@ mod config;
 mod credentials;
 mod document_lists;
 mod document_watches;
+mod doubt;
 mod due_queues;
 mod due_rows;
 pub mod external;

@@ -79,10 +79,10 @@ impl RateCache {
     pub(crate) fn serve(node: &ShopNode) -> Arc<Self> {
         let cache = Arc::new(Self::default());
         let served = Arc::clone(&cache);
-        let clock = node.world.clock.clone();
+        let journal = node.journal().clone();
         let service = move |request: &[u8], _: i64| {
             let (key, offered): (Uid, Option<KeptRate>) = codec::decode(request).ok()?;
-            let kept = served.0.lock().offer(key, offered, clock.wall_ms()).filter(is_success)?;
+            let kept = served.0.lock().offer(key, offered, journal.now_ms()).filter(is_success)?;
             Some(codec::encode(&kept))
         };
         node.services.add(SERVICE, Arc::new(service));
@@ -99,7 +99,7 @@ impl RateCache {
     }
 
     pub(crate) async fn agree(&self, node: &ShopNode, key: Uid, received: Option<RateAnswer>) -> Option<RateAnswer> {
-        let now_ms = node.world.clock.wall_ms();
+        let now_ms = node.journal().now_ms();
         let mut kept = self.0.lock().offer(key, received.map(|answer| with_expiry(answer, now_ms)), now_ms);
 
         if let Some(leader) = node.raft.leader().filter(|leader| *leader != node.id) {

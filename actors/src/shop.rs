@@ -21,11 +21,12 @@ use crate::{
     admission::Gates,
     config::ShopConfig,
     document_watches::DocumentWatch,
+    doubt,
     external::{Connector, LaneConfig, LaneStatus, worker},
     forward::{PeerDesk, lanes_of, query},
     freshness::FreshRows,
     hosts::Hosts,
-    jobs::{self, Job, JobResult},
+    jobs::{self, InDoubt, Job, JobResult},
     leader::{Leader, watch_reigns},
     leader_services::{LeaderService, LeaderServices},
     machine::ShopMachine,
@@ -154,14 +155,32 @@ impl Shop {
         self.inner.node.hosts.watches.watch_kind(kind)
     }
 
-    /// Returns the time of this node's clock, in milliseconds since the Unix epoch.
+    /// Returns the shop's time, in milliseconds since the Unix epoch. A jump of the clock does not
+    /// move it further from log time than a quarter of an hour.
+    pub fn now_ms(&self) -> i64 {
+        self.inner.node.journal().now_ms()
+    }
+
+    /// Returns the shop's time, in seconds since the Unix epoch.
+    pub fn now_s(&self) -> u64 {
+        u64::try_from(self.now_ms() / 1_000).unwrap_or(0)
+    }
+
+    /// Returns the time for certificates, one-time codes and signatures of other services, in milliseconds
+    /// since the Unix epoch. It is that of this node's clock, unless a witness contradicts it.
     pub fn wall_ms(&self) -> i64 {
-        self.inner.node.world.clock.wall_ms()
+        self.inner.node.journal().outside_ms()
     }
 
     /// Returns the time of this node's clock, in seconds since the Unix epoch.
     pub fn wall_s(&self) -> u64 {
         u64::try_from(self.wall_ms() / 1_000).unwrap_or(0)
+    }
+
+    /// Whether the clocks are far from log time without evidence, or log time has lately leapt by days
+    /// without any. Ask the leader: a follower that catches up is in doubt too.
+    pub fn is_time_in_doubt(&self) -> bool {
+        doubt::is_time_in_doubt(&self.inner.node)
     }
 
     /// Starts the worker that calls an external service. It stops with the shop.
@@ -179,7 +198,8 @@ impl Shop {
 
     /// Starts work of the leader. `work` is called at the beginning of each epoch of this node, when
     /// its rows contain all earlier writes. The future is dropped when the epoch ends or the shop
-    /// stops, so it must find its work in the rows, and its writes must be safe to repeat.
+    /// stops, so it must find its work in the rows, and its writes must be safe to repeat. It is also
+    /// dropped while [the time is in doubt](Self::is_time_in_doubt).
     ///
     /// If the future returns, `work` is called again after five seconds. An error is logged with
     /// `name`.
@@ -187,7 +207,16 @@ impl Shop {
     where
         F: Future<Output = JobResult> + Send + 'static,
     {
-        jobs::start_on_leader(&self.inner.leader, name, Box::new(move |job| Box::pin(work(job))));
+        jobs::start_on_leader(&self.inner.leader, name, InDoubt::Waits, Box::new(move |job| Box::pin(work(job))));
+    }
+
+    /// Starts work of the leader like [`Self::start_job`], which continues while the time is in doubt. It
+    /// must delete, cancel and pay nothing because of its age.
+    pub fn start_steady_job<F>(&self, name: &'static str, work: impl Fn(Job) -> F + Send + 'static)
+    where
+        F: Future<Output = JobResult> + Send + 'static,
+    {
+        jobs::start_on_leader(&self.inner.leader, name, InDoubt::Continues, Box::new(move |job| Box::pin(work(job))));
     }
 
     /// Starts work that every node does for itself, with or without a leader. It is restarted and
@@ -296,7 +325,7 @@ impl Shop {
     }
 
     pub fn is_in_maintenance(&self) -> bool {
-        self.inner.node.settings.is_in_maintenance(self.wall_ms())
+        self.inner.node.settings.is_in_maintenance(self.now_ms())
     }
 
     /// Returns the rules as this node has applied them.
@@ -360,7 +389,7 @@ impl Shop {
         is_restock: bool,
     ) -> agora_storage::Result<Vec<Result<Quote, Rejection>>> {
         Supply::of_view(view, &*self.rules()?, |supply| {
-            let answer = |question: RateQuestion| self.rates().get(question.key(), self.wall_ms());
+            let answer = |question: RateQuestion| self.rates().get(question.key(), self.now_ms());
             let supply = supply.answering(&answer);
             purchases.map(|purchase| supply.preview(purchase, options, is_restock)).collect()
         })
@@ -371,7 +400,7 @@ impl Shop {
     /// # Errors
     /// Storage errors.
     pub fn quote_cart(&self, view: &ReadView, cart: &Cart, for_visitor: bool) -> agora_storage::Result<CartQuote> {
-        let options = QuoteOptions { now_ms: self.wall_ms(), simulation: None, for_visitor };
+        let options = QuoteOptions { now_ms: self.now_ms(), simulation: None, for_visitor };
         let answer = |question: RateQuestion| self.rates().get(question.key(), options.now_ms);
         Supply::of_view(view, &*self.rules()?, |supply| CartQuote::new(&supply.answering(&answer), cart, &options))
     }

@@ -17,6 +17,8 @@
 //! before the leap then look older than they are. [`Leaps`] compensates for this, so that each of
 //! them can still be paid during its full lifetime. All other work is due at a fixed time, so it
 //! follows log time as it is. The time for which all nodes were stopped is no leap, see [`Start`].
+//!
+//! Nothing is due while the time is in [doubt](crate::doubt).
 
 use std::{sync::Arc, time::Duration};
 
@@ -24,6 +26,7 @@ use agora_raft::Status;
 use futures_util::future::join3;
 
 use crate::{
+    doubt,
     due_queues::{DueQueue, DueWork},
     leader::Leader,
 };
@@ -121,6 +124,9 @@ async fn run_in_turn(leader: &Leader, works: &[DueWork]) {
         let Some(reign) = node.journal().reign().map(|reign| reign.number) else { continue };
         // While the voters' clocks disagree, log time is not reliable, so no order expires.
         if !node.journal().clock_trusted() {
+            continue;
+        }
+        if doubt::is_time_in_doubt(node) {
             continue;
         }
         for queue in &mut queues {

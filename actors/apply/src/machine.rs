@@ -48,7 +48,7 @@ use crate::{
 /// | 7 | 0.7 | stock by location, reservations, transfers, alerts, shipments and after-sales cases |
 /// | 8 | 0.8 | the actor of each event, protections, disputes and corrected orders |
 /// | 9 | 0.9 | orders that keep their terms; more protections |
-/// | 10 | 0.10 | reasons of holds; shortfalls of orders and of stock; gift codes that staff cannot redirect; messages about buyers' changes; the faults of messages |
+/// | 10 | 0.10 | reasons of holds; shortfalls of orders and of stock; gift codes that staff cannot redirect; messages about buyers' changes; the faults of messages; leaps of log time need evidence |
 pub const FEATURE_LEVEL: u32 = 10;
 
 /// Feature level from which stored responses are deleted by the number of newer buckets instead of

@@ -67,6 +67,7 @@ pub mod simplified;
 pub mod sku;
 pub mod stock;
 pub mod time;
+pub mod time_leaps;
 pub mod transaction;
 pub mod typed;
 pub mod webhooks;

@@ -11,7 +11,7 @@ use agora_domain::{
 use tokio::time::sleep;
 
 use crate::{
-    jobs::{self, Job},
+    jobs::{self, InDoubt, Job},
     leader::Leader,
     read::ReadView,
     request::WriteError,
@@ -51,7 +51,7 @@ where
             Err(error) => Err(error.to_string()),
         }
     };
-    jobs::start_on_leader(leader, name, Box::new(move |job| Box::pin(run(job))));
+    jobs::start_on_leader(leader, name, InDoubt::Continues, Box::new(move |job| Box::pin(run(job))));
 }
 
 impl StockWorker {

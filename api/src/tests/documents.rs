@@ -76,6 +76,8 @@ fn every_kind_has_a_resource_and_every_resource_a_kind() {
     let kinds = kinds.filter(|kind| kind.name != "stock_shortfall");
     // The roster is shown with the members.
     let kinds = kinds.filter(|kind| kind.name != "roster");
+    // Leaps are shown with the shop's time.
+    let kinds = kinds.filter(|kind| kind.name != "time_leaps");
     // Staff only count the requests of buyers, and see reports to WeChat as dead letters. Links follow pages.
     for kind in kinds.filter(|kind| !["restock_request", "shipping_report", "page_link"].contains(&kind.name)) {
         let schema: String = kind.name.split('_').map(|word| word[..1].to_uppercase() + &word[1..]).collect();

@@ -27,6 +27,7 @@ pub(crate) fn is_bookkeeping(event: &FeedEvent) -> bool {
         "notification",
         "feed_cursor",
         "roster",
+        "time_leaps",
         "shared_settings",
         "price_history",
         "price_cursor",

@@ -141,6 +141,7 @@ const KINDS: &[DocumentRules] = &[
     DocumentRules::of::<TranslatedNames>(),
     DocumentRules::of::<AppliedCountry>(),
     DocumentRules::of::<MaintenancePlan>(),
+    DocumentRules::of::<crate::time_leaps::TimeLeaps>(),
     DocumentRules::of::<OrderNumbering>(),
     DocumentRules::of::<InvoiceSettings>(),
     DocumentRules::of::<Invoice>(),
