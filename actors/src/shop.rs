@@ -172,11 +172,6 @@ impl Shop {
         self.inner.node.journal().outside_ms()
     }
 
-    /// Returns the time of this node's clock, in seconds since the Unix epoch.
-    pub fn wall_s(&self) -> u64 {
-        u64::try_from(self.wall_ms() / 1_000).unwrap_or(0)
-    }
-
     /// Whether the clocks are far from log time without evidence, or log time has lately leapt by days
     /// without any. Ask the leader: a follower that catches up is in doubt too.
     pub fn is_time_in_doubt(&self) -> bool {

@@ -99,7 +99,7 @@ impl ApiState {
                 &config.keyring,
                 &shop_keys,
                 move || journal.feature_level() >= AUDIT_LEVEL,
-                move || clock.wall_s(),
+                move || clock.now_s(),
             ),
             bodies: BodyBudget::default(),
             buyers_bodies: BodyBudget::default(),

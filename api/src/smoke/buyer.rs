@@ -169,7 +169,7 @@ impl SmokeBuyer {
         let remark =
             if goods.is_empty() { ", which was made for the test because none was found in stock" } else { "" };
         if goods.is_empty() {
-            let code = format!("SMOKE-{}", self.api.shop.wall_ms());
+            let code = format!("SMOKE-{}", self.api.shop.now_ms());
             let price = json!({"amount": 10_000, "currency": rules.pricing.set().currency.to_string()});
             let variant = json!({"code": code, "price": price, "on_hand": 10});
             let product = json!({"title": code, "status": "ACTIVE", "variants": [variant]});

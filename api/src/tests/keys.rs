@@ -412,7 +412,7 @@ async fn cursors_and_idempotency_keys_outlive_a_shop_key_and_its_sockets_do_not(
         assert_eq!(bench.send(with(create.clone(), "next")).await.expect(201), created);
         assert_eq!(tickets::recheck(api, &api.shop.read_local().unwrap(), caller).is_ok(), status == 200);
         assert_eq!(
-            tickets::redeem(api, &tickets::issue(api, caller, api.shop.wall_s()).unwrap()).await.is_ok(),
+            tickets::redeem(api, &tickets::issue(api, caller, api.shop.now_s()).unwrap()).await.is_ok(),
             status == 200
         );
     }

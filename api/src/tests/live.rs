@@ -318,10 +318,10 @@ async fn a_ticket_works_once_for_half_a_minute_in_its_own_shop() {
     let shop = LiveShop::open(ApiConfig::default()).await;
     let elsewhere = Bench::with(ApiConfig { keyring: crate::Keyring::of("another"), ..ApiConfig::default() }).await;
     let (state, guest) = (&shop.served.bench.state, Caller::buyer(Principal::GuestOrder(OrderId(Uid(1)))));
-    let used = tickets::issue(state, guest, state.shop.wall_s()).unwrap();
+    let used = tickets::issue(state, guest, state.shop.now_s()).unwrap();
     shop.connect(&format!("/api/v2/ws?ticket={used}")).await.unwrap();
-    let expired = tickets::issue(state, guest, state.shop.wall_s() - tickets::TICKET_S).unwrap();
-    let foreign = tickets::issue(&elsewhere.state, guest, state.shop.wall_s()).unwrap();
+    let expired = tickets::issue(state, guest, state.shop.now_s() - tickets::TICKET_S).unwrap();
+    let foreign = tickets::issue(&elsewhere.state, guest, state.shop.now_s()).unwrap();
     for ticket in [used.as_str(), &expired, &foreign, SHOP_KEY, "wt_", ""] {
         assert_eq!(shop.connect(&format!("/api/v2/ws?ticket={ticket}")).await.unwrap_err(), 401, "{ticket}");
     }

@@ -151,7 +151,7 @@ fn country_rules(rows: &StoreRows) -> ApiResult<String> {
         by_postcode.extend(["CA", "US"].into_iter().filter(|code| set.trade.country == *code || is_registered(code)));
 
         let lacks_vat_id = rows.view().seller_lacks_vat_id()?;
-        untaxes_businesses = !lacks_vat_id && !policy.is_small_business_at(rows.api.shop.wall_ms());
+        untaxes_businesses = !lacks_vat_id && !policy.is_small_business_at(rows.api.shop.now_ms());
         collects_in_britain = !lacks_vat_id && is_registered("GB");
     }
 

@@ -65,7 +65,7 @@ pub async fn knock(api: &ApiState, visit: &Visit, form: Option<Body>, network: O
     if !is_right {
         return Ok(Knock::WrongPassword);
     }
-    let pass = shop_pass::issue(api, opening, api.shop.wall_s() + PASSWORD_PASS_S);
+    let pass = shop_pass::issue(api, opening, api.shop.now_s() + PASSWORD_PASS_S);
     Ok(admitted(visit, &visit.requested(), &pass, PASSWORD_PASS_S))
 }
 

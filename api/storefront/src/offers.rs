@@ -68,7 +68,7 @@ pub struct ShownOffers {
 impl ShownOffers {
     pub fn new(shop: &Shop, rows: &ReadView, customer: Option<AccountId>) -> ApiResult<Self> {
         let rules = shop.rules()?;
-        let options = QuoteOptions { now_ms: shop.wall_ms(), simulation: None, for_visitor: false };
+        let options = QuoteOptions { now_ms: shop.now_ms(), simulation: None, for_visitor: false };
         let pricing = GuestPricing::new(Arc::clone(&rules), rows, options.now_ms)?;
         let mut has_member_prices = rules.pricing.have_member_prices();
         if has_member_prices && let Some(account) = customer {

@@ -80,7 +80,7 @@ impl OwnFrame {
             has_newsletter: offers_newsletter(&rows.api, rows.view())?,
             legal_links: legal.iter().map(ShownLink::of_page).collect(),
             has_gift_cards: rows.view().has_gift_cards(),
-            price_note: PriceNote::new(look, is_set_up, &rows.offers.rules, shipping_page, rows.api.shop.wall_ms()),
+            price_note: PriceNote::new(look, is_set_up, &rows.offers.rules, shipping_page, rows.api.shop.now_ms()),
             ..Self::default()
         };
         if let Some(look) = look {

@@ -576,12 +576,12 @@ impl StoreRows {
         }
         let read = self.api.tables.read_in(ViewExtent::Catalogue, |tables, index| -> ApiResult<BTreeMap<_, _>> {
             let present = self.api.shop.read_local()?;
-            let pricing = GuestPricing::new(Arc::clone(rules), &present, self.api.shop.wall_ms())?;
+            let pricing = GuestPricing::new(Arc::clone(rules), &present, self.api.shop.now_ms())?;
             tables.products.refresh_listings(ids, &tables.skus, &present, pricing)?;
             let products = ids.iter().filter_map(|id| tables.products.get(Uid(*id)));
             let stamps = Vec::from_iter(products.map(|one| (one.id, [one.listing().stamp.0, 0])));
             // Since this page was begun, a sale may have ended, or another page has refreshed the listings.
-            let latest = GuestPricing::new(self.api.shop.rules()?, &self.rows, self.api.shop.wall_ms())?;
+            let latest = GuestPricing::new(self.api.shop.rules()?, &self.rows, self.api.shop.now_ms())?;
             let is_of_rows = [index, self.api.shop.read_local()?.index()] == [self.index(); 2]
                 && latest.agrees_with(&self.offers.pricing, 0);
             Ok(stamps.into_iter().map(|(id, stamps)| (id, PartVersion { stamps, is_of_rows })).collect())

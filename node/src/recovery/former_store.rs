@@ -70,7 +70,7 @@ fn change_store(api: &ApiState, is_last_attempt: bool) -> anyhow::Result<()> {
     // Unlike `decrypt`, `renewed` does not count a text of a replaced node as a lost secret.
     let former = vault.renewed(&stored).and_then(|text| vault.decrypt(&text)).map(|values| RecoveryFile(values.0));
     let left = former.filter(|former| former.place() != destination).map_or(Ok(()), |former| {
-        let departure = StoreDeparture { time_ms: api.shop.wall_ms(), destination };
+        let departure = StoreDeparture { time_ms: api.shop.now_ms(), destination };
         anyhow::Ok(open_store(&former)?.record_departure(api.lineage().context("no lineage")?, &departure)?)
     });
 

@@ -146,7 +146,7 @@ impl RehearsalJob {
     async fn input(&self, rehearsal: &Rehearsal) -> anyhow::Result<Vec<u8>> {
         let (shop, request) = (self.api.shop.clone(), rehearsal.request);
         let rows = shop.read(Consistency::Linearizable, None, Instant::now() + Duration::from_secs(10)).await?;
-        let copying = move || copy::of(&rows, &*shop.rules()?, &shop.default_settings(), request, shop.wall_ms());
+        let copying = move || copy::of(&rows, &*shop.rules()?, &shop.default_settings(), request, shop.now_ms());
         let copy::ShopCopy { changes, assumptions, rush } = spawn_blocking(copying).await??;
         self.board.update(&rehearsal.id, |one| one.assumptions = assumptions.into_iter().map(str::to_owned).collect());
         let (settings, rush) = (self.settings.clone(), serde_json::to_string(&rush)?);

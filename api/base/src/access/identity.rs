@@ -90,7 +90,7 @@ pub async fn identify(api: &ApiState, headers: &HeaderMap) -> ApiResult<Caller> 
 
 /// Admits the holder of a pay token as the guest of its order, but only where it reads or pays.
 fn payer(api: &ApiState, order: OrderId, rules: AccessRules) -> ApiResult<Caller> {
-    if !pay_token_is_valid(order, api.shop.wall_ms()) {
+    if !pay_token_is_valid(order, api.shop.now_ms()) {
         return Err(unauthenticated("the link to pay has expired: request the link of the order"));
     }
     if rules.open_to != Some(OpenTo::AlsoPayToken) {
@@ -154,7 +154,7 @@ pub(super) fn customer_caller(view: &ReadView, session: Uid, (id, customer): &(U
 /// # Errors
 /// 401 if the key has expired.
 pub(super) fn program_caller(api: &ApiState, id: Uid, key: &ApiKey) -> ApiResult<Caller> {
-    if key.expires_at.is_some_and(|at| at.ms() / 1_000 <= api.shop.wall_s() as i64) {
+    if key.expires_at.is_some_and(|at| at.ms() / 1_000 <= api.shop.now_s() as i64) {
         return Err(unauthenticated("the key has expired: create a new one"));
     }
     let (permissions, has_report_scope) = (key.granted(), key.report_scope.is_some());
@@ -181,7 +181,7 @@ fn key_parts(token: &str) -> Option<(DocumentId<ApiKey>, &str)> {
 /// a person.
 async fn signed_in<P: Person>(api: &ApiState, token: &str) -> ApiResult<Option<(Uid, (Uid, P))>> {
     let Some(access) = api.tokens.of(P::AUDIENCE).access(token) else { return Ok(None) };
-    if access.expires_s <= api.shop.wall_s() {
+    if access.expires_s <= api.shop.now_s() {
         return Err(Problem::new(Code::TokenExpired, "the access token has expired: refresh the session"));
     }
     person_of(&read_session(api, access.index).await?, access.session).map(|person| Some((access.session, person)))

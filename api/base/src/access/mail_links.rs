@@ -111,7 +111,7 @@ fn mark(api: &ApiState, key: &RingKey, holder: &impl LinkHolder, purpose: LinkPu
 
 fn token(api: &ApiState, person: Uid, holder: &impl LinkHolder, purpose: LinkPurpose, for_ms: i64) -> Option<String> {
     let keys = api.config.keyring.keys();
-    let (mark, expires_ms) = (mark(api, keys.in_use(), holder, purpose)?, api.shop.wall_ms() + for_ms);
+    let (mark, expires_ms) = (mark(api, keys.in_use(), holder, purpose)?, api.shop.now_ms() + for_ms);
     Some(LinkToken { person, mark, expires_ms }.text(keys.in_use()))
 }
 
@@ -204,7 +204,7 @@ pub fn holder_of<P: LinkHolder>(
     };
     api.config
         .keyring
-        .verify(|key| Some(check(key, LinkToken::read(key, text, api.shop.wall_ms())?)))
+        .verify(|key| Some(check(key, LinkToken::read(key, text, api.shop.now_ms())?)))
         .ok_or_else(expired)?
 }
 

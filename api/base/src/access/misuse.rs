@@ -111,7 +111,7 @@ impl WatchedClient {
     pub fn count_if_old(&self, id: Uid, at_ms: i64) {
         let is_staff = matches!(self.principal, Principal::Staff(_));
         let current_ms = if is_staff { CURRENT_FOR_STAFF_MS } else { CURRENT_FOR_PROGRAMS_MS };
-        if self.api.shop.wall_ms() - at_ms > current_ms {
+        if self.api.shop.now_ms() - at_ms > current_ms {
             self.count_buyer(id);
         }
     }
@@ -123,7 +123,7 @@ impl WatchedClient {
 
         let client = self.principal.public_name();
         let mut signs = self.api.part::<SignsByMetric>().0.lock();
-        signs.entry(sign.metric).or_default().add(client, occurrence, self.api.shop.wall_ms());
+        signs.entry(sign.metric).or_default().add(client, occurrence, self.api.shop.now_ms());
     }
 }
 
@@ -131,7 +131,7 @@ pub(crate) fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
     let mut signs = api.part::<SignsByMetric>().0.lock();
     for sign in [DENIED, UNKNOWN_BROWSER, BUYER_READ] {
         let recent = signs.entry(sign.metric).or_default();
-        recent.expire(api.shop.wall_ms(), sign.window_ms);
+        recent.expire(api.shop.now_ms(), sign.window_ms);
 
         page.head(sign.metric, "gauge", sign.help);
         for (client, times) in &recent.0 {

@@ -40,7 +40,7 @@ pub fn issue(api: &ApiState, opening: &OpeningSettings, expires_s: u64) -> Strin
 pub fn remaining_s(api: &ApiState, opening: &OpeningSettings, pass: &str) -> Option<u64> {
     let bytes = api.config.keyring.verify(|key| open(&key.secret(&purpose(opening), 0), pass))?;
     let expires_s = u64::from_be_bytes(bytes.try_into().ok()?);
-    expires_s.checked_sub(api.shop.wall_s())
+    expires_s.checked_sub(api.shop.now_s())
 }
 
 /// Whether the shop is open, or a request has a pass.

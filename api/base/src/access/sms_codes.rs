@@ -42,7 +42,7 @@ pub fn challenge_token(key: &RingKey, nonce: &str) -> String {
 pub fn code_in(api: &ApiState, view: &ReadView, message: &Notification) -> ApiResult<Option<String>> {
     let found = challenge_of(api, view, message.address.as_deref().unwrap_or_default())?;
     let is_current =
-        |one: &SmsChallenge| message.detail.as_ref() == Some(&one.nonce) && one.is_open(api.shop.wall_ms(), true);
+        |one: &SmsChallenge| message.detail.as_ref() == Some(&one.nonce) && one.is_open(api.shop.now_ms(), true);
     Ok(found
         .map(|(_, challenge)| challenge)
         .filter(is_current)

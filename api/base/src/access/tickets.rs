@@ -84,7 +84,7 @@ pub async fn redeem(api: &ApiState, ticket: &str) -> ApiResult<Caller> {
     let bytes = bytes.filter(|bytes| bytes.len() == TICKET_BYTES);
     let bytes = bytes.ok_or_else(|| unauthenticated("the ticket is not one of this shop"))?;
     let expires_s = number::<8>(&bytes, 17) as u64;
-    let now_s = api.shop.wall_s();
+    let now_s = api.shop.now_s();
     if expires_s <= now_s {
         return Err(Problem::new(Code::TokenExpired, "the ticket has expired: request a new one"));
     }

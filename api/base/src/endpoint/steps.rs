@@ -296,7 +296,7 @@ async fn run(
     let requester = call.requester;
     let has_written = Arc::clone(&call.has_written);
 
-    let mut result = if endpoint.is_keyed && !is_dry_run && api.config.keyring.is_changing(|| api.shop.wall_ms()) {
+    let mut result = if endpoint.is_keyed && !is_dry_run && api.config.keyring.is_changing(|| api.shop.now_ms()) {
         Box::pin(super::key_change::handle(call)).await
     } else if caller.credential == Credential::Permanent || endpoint.is_keyed && !is_dry_run {
         (endpoint.handler)(call).await

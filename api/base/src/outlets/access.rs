@@ -65,6 +65,6 @@ pub fn obstacle(
     if api.lineage().is_none_or(|own| Trace(own).to_string() != lineage) {
         return Ok(Some(WebhookFault::Restored));
     }
-    let has_access = view.has_manager(manager, needed, api.shop.wall_ms())?;
+    let has_access = view.has_manager(manager, needed, api.shop.now_ms())?;
     Ok((!has_access).then_some(WebhookFault::AccessLost))
 }

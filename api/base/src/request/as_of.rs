@@ -82,7 +82,7 @@ pub fn requested(call: &Call, view: &ReadView) -> ApiResult<Option<AsOf>> {
 /// # Errors
 /// Those of [`parse`].
 pub fn read(call: &Call, view: &ReadView, zone: &ShopZone) -> ApiResult<Option<AsOf>> {
-    call.query()?.given("as_of").map(|text| parse(text, view, zone, call.api.shop.wall_ms())).transpose()
+    call.query()?.given("as_of").map(|text| parse(text, view, zone, call.api.shop.now_ms())).transpose()
 }
 
 /// Parses a log index, a time, or a day, which means its end. Today means now.

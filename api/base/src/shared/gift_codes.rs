@@ -178,7 +178,7 @@ impl GiftCardBalance {
             last_characters: stored.card.last_characters.clone(),
             balance: stored.balance.into(),
             expires_at: stored.card.expires_at,
-            obstacle: view.gift_card_obstacle(stored, &api.shop.rules()?.checkout, api.shop.wall_ms())?,
+            obstacle: view.gift_card_obstacle(stored, &api.shop.rules()?.checkout, api.shop.now_ms())?,
             code: None,
         })
     }

@@ -133,7 +133,7 @@ async fn change(
 async fn preview(call: Call) -> ApiResult<Json<ShopPreview>> {
     let rows = call.view(Reading::One).await?;
     let opening: OpeningSettings = rows.content(OpeningSettings::KIND.only_id())?.unwrap_or_default();
-    let expires_s = call.api.shop.wall_s() + PREVIEW_S;
+    let expires_s = call.api.shop.now_s() + PREVIEW_S;
     let token = shop_pass::issue(&call.api, &opening, expires_s);
     let path = format!("/?preview_token={token}");
     let body = ShopPreview { path, token, expires_at: Timestamp::from_s(expires_s) };

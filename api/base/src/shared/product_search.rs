@@ -48,7 +48,7 @@ impl ProductSearch {
         let (sorting, _) = self.sorting;
         if self.selection.needs_listings(sorting) {
             let rows = shop.read_local()?;
-            let pricing = || GuestPricing::new(Arc::clone(rules), &rows, shop.wall_ms());
+            let pricing = || GuestPricing::new(Arc::clone(rules), &rows, shop.now_ms());
             if sorting == ProductSorting::Price
                 && let Some((id, None)) = self.after
             {

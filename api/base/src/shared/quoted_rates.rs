@@ -48,7 +48,7 @@ fn fetch(call: &Call, lines: usize, goods: QuotedGoods) -> BoxFuture<'_, ()> {
 fn questions(call: &Call, goods: QuotedGoods) -> ApiResult<Vec<RateQuestion>> {
     let shop = &call.api.shop;
     let view = shop.read_local()?;
-    let options = QuoteOptions { now_ms: shop.wall_ms(), simulation: None, for_visitor: call.caller.is_buyer() };
+    let options = QuoteOptions { now_ms: shop.now_ms(), simulation: None, for_visitor: call.caller.is_buyer() };
     let (purchase, is_restock) = match goods {
         QuotedGoods::Cart(cart) => (shop.quote_cart(&view, &cart, options.for_visitor)?.purchase, false),
         QuotedGoods::Purchase { purchase, is_restock } => (*purchase, is_restock),

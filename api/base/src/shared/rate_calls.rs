@@ -114,7 +114,7 @@ async fn call(api: &ApiState, question: &RateQuestion) -> Result<RateAnswer, Pro
 async fn ask(api: &ApiState, question: &RateQuestion) -> RateAnswer {
     let calls = api.part::<RateCalls>();
     let service = (question.app, question.is_about_tax);
-    if !calls.admits(service, api.shop.wall_ms()) {
+    if !calls.admits(service, api.shop.now_ms()) {
         return RateAnswer::Failed;
     }
 

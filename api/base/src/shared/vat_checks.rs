@@ -88,7 +88,7 @@ impl ForeignVatId {
         let set = rules.pricing.set();
         let policy = set.tax.policy.as_ref()?;
         let is_member = policy.members.contains(&country) && issues_eu_vat_ids(&country);
-        let is_british = country == "GB" && policy.registration_at("GB", api.shop.wall_ms()).is_some();
+        let is_british = country == "GB" && policy.registration_at("GB", api.shop.now_ms()).is_some();
         if !(is_member || is_british) || country == set.trade.country {
             return None;
         }
@@ -152,7 +152,7 @@ impl ForeignVatId {
     }
 
     pub fn unanswered(&self, api: &ApiState) -> VatCheck {
-        let now = Timestamp::clamped(api.shop.wall_ms());
+        let now = Timestamp::clamped(api.shop.now_ms());
         VatCheck {
             order_id: None,
             vat_id: None,
@@ -181,7 +181,7 @@ impl ForeignVatId {
             call.require_level(TERMS_LEVEL)?;
             let stored = self.stored(&call.api.shop.read_local()?)?;
             let known = stored.as_ref().map(Document::read::<VatCheck>).transpose()?;
-            if let Some(fresh) = known.filter(|known| known.is_fresh(call.api.shop.wall_ms())) {
+            if let Some(fresh) = known.filter(|known| known.is_fresh(call.api.shop.now_ms())) {
                 return Ok(fresh);
             }
 

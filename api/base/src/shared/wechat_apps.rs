@@ -92,7 +92,7 @@ pub fn encrypt_app_secret(api: &ApiState, secret: String) -> String {
 
 /// Returns a text which shows that WeChat or Alipay has identified its holder as this user.
 pub fn openid_proof(api: &ApiState, app_id: &str, openid: &str) -> String {
-    let expires_s = api.shop.wall_ms() / 1_000 + OPENID_PROOF_S;
+    let expires_s = api.shop.now_ms() / 1_000 + OPENID_PROOF_S;
     seal(&api.tokens.secret(PROOF_PURPOSE, 0), format!("{expires_s} {app_id} {openid}").into_bytes())
 }
 
@@ -103,7 +103,7 @@ pub fn proven_openid(api: &ApiState, proof: &str) -> Option<(String, String)> {
         let (expires_s, rest) = text.split_once(' ')?;
         let (app_id, openid) = rest.split_once(' ')?;
         let expires_ms = expires_s.parse::<i64>().ok()?.saturating_mul(1_000);
-        let is_valid = api.shop.wall_ms() < expires_ms && key.covers(expires_ms - OPENID_PROOF_S * 1_000);
+        let is_valid = api.shop.now_ms() < expires_ms && key.covers(expires_ms - OPENID_PROOF_S * 1_000);
         is_valid.then(|| (app_id.to_owned(), openid.to_owned()))
     })
 }

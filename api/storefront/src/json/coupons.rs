@@ -50,7 +50,7 @@ struct StorefrontCoupon<'a> {
 
 impl<'a> StorefrontCoupons<'a> {
     pub fn read(rows: &'a StoreRows) -> ApiResult<Self> {
-        let now_ms = rows.api.shop.wall_ms();
+        let now_ms = rows.api.shop.now_ms();
         let customer = rows.offers.customer;
         let set = rows.offers.rules.pricing.set();
         let promotion_of = |batch: &CouponBatch| {

@@ -64,7 +64,7 @@ impl<'a> StorefrontFields<'a> {
 impl<'a> StorefrontField<'a> {
     fn new(field: &'a OwnField, rows: &StoreRows) -> Self {
         let tag = rows.language.tag();
-        let [earliest, latest] = rows.offers.rules.allowed_days(field, rows.api.shop.wall_ms());
+        let [earliest, latest] = rows.offers.rules.allowed_days(field, rows.api.shop.now_ms());
         let (min, max) = field.rule().limits().unzip();
         Self {
             on: field.on,

@@ -92,7 +92,7 @@ impl<'a> HomeShelves<'a> {
 }
 
 fn in_flash_sales(rows: &StoreRows) -> ApiResult<Vec<ProductTile>> {
-    let now_ms = rows.api.shop.wall_ms();
+    let now_ms = rows.api.shop.now_ms();
     let running = rows.offers.rules.pricing.set().flash_sales.values().rev().filter(|sale| {
         sale.status == RuleStatus::Active
             && sale.starts_at.is_none_or(|start| start.ms() <= now_ms)

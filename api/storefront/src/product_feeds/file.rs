@@ -91,7 +91,7 @@ pub async fn serve(api: &ApiState, visit: &Visit, name: &str, network: Option<Ip
 async fn next_part(download: Option<FeedDownload>) -> io::Result<Option<SentPart>> {
     let Some(download) = download else { return Ok(None) };
     let reader = download.reader.upgrade().ok_or_else(|| io::Error::other("another client has taken the place"))?;
-    reader.active_ms.store(download.source.api.shop.wall_ms(), Ordering::Relaxed);
+    reader.active_ms.store(download.source.api.shop.now_ms(), Ordering::Relaxed);
 
     let turn = WorkTurn::take(&download.source.api, reader.network).await?;
     let part = turn.run(move || download.advance()).await?;

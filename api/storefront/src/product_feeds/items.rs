@@ -238,7 +238,7 @@ impl ItemWriter<'_> {
 
     /// Google accepts goods that are still to come only with a date.
     fn availability(&mut self, variant: &ShownVariant) {
-        let now_ms = self.source.api.shop.wall_ms();
+        let now_ms = self.source.api.shop.now_ms();
         let in_days = self.product.content.extra_delivery_days.map(|days| now_ms + i64::from(days) * DAY_MS);
         let date_ms = variant.offer.presale.as_ref().map(|presale| presale.balance_until_ms).or(in_days);
 

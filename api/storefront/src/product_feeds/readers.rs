@@ -33,7 +33,7 @@ pub struct FeedClient {
 
 /// Takes a free place, or else that of a slow client or of a network that has more than its share.
 pub fn admit(api: &ApiState, network: Option<IpAddr>) -> Option<Weak<FeedClient>> {
-    let now_ms = api.shop.wall_ms();
+    let now_ms = api.shop.now_ms();
     let mut readers = api.part::<FeedReaders>().0.lock().unwrap_or_else(PoisonError::into_inner);
     readers.retain(|reader| Arc::weak_count(reader) > 0);
 

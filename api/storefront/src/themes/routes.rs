@@ -174,7 +174,7 @@ async fn preview(call: Call, id: DocumentId<Theme>) -> ApiResult<Json<ThemePrevi
 
     let api = &call.api;
     let rules = api.shop.rules()?;
-    let expires_s = api.shop.wall_s() + PREVIEW_S;
+    let expires_s = api.shop.now_s() + PREVIEW_S;
     let origin = settings_in(&rows, &api.shop)?.public_url.unwrap_or_default();
     let mut url = format!("{origin}/?theme_preview={}", preview_token(api, id.uid(), expires_s));
     if !rules.opening.is_open() {

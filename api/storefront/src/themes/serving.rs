@@ -125,7 +125,7 @@ pub fn preview_token(api: &ApiState, id: Uid, expires_s: u64) -> String {
 fn previewed(api: &ApiState, token: &str) -> Option<(Uid, u64)> {
     let bytes = api.config.keyring.verify(|key| open(&key.secret(PURPOSE, 0), token))?;
     let (id, expiry) = bytes.split_first_chunk::<16>()?;
-    let remaining_s = u64::from_be_bytes(expiry.try_into().ok()?).checked_sub(api.shop.wall_s())?;
+    let remaining_s = u64::from_be_bytes(expiry.try_into().ok()?).checked_sub(api.shop.now_s())?;
     Some((Uid(u128::from_be_bytes(*id)), remaining_s))
 }
 

@@ -38,7 +38,7 @@ pub enum AutomationObstacle {
 }
 
 pub fn obstacle_of(api: &ApiState, view: &ReadView, automation: &Automation) -> ApiResult<Option<AutomationObstacle>> {
-    let now_ms = api.shop.wall_ms();
+    let now_ms = api.shop.now_ms();
     if !automation.is_active() {
         return Ok(None);
     }

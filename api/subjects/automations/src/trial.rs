@@ -44,7 +44,7 @@ async fn try_automation(call: Call, sent: SentBody<NewBody<Automation>>) -> ApiR
         check_sees_people(&call)?;
     }
 
-    let now_ms = call.api.shop.wall_ms();
+    let now_ms = call.api.shop.now_ms();
     let query = call.query()?;
     let days = query.read("days", ErrorText::new("a whole number from 1 to {max}").with("max", DAYS_MAX), |text| {
         text.parse::<i64>().ok().filter(|days| (1..=DAYS_MAX).contains(days))

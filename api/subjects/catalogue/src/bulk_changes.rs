@@ -204,7 +204,7 @@ async fn start(
     let selected = select(&call, body).await;
     let command = |_: &RuleWrite| -> ApiResult<Command> {
         let (edit, products) = selected?;
-        let (bulk, parts) = BulkChange::new(edit, &products, Uid(call.api.new_trace()), call.api.shop.wall_ms());
+        let (bulk, parts) = BulkChange::new(edit, &products, Uid(call.api.new_trace()), call.api.shop.now_ms());
         let parts = parts.iter().map(DocumentRequest::create);
         Ok(Command::Documents([DocumentRequest::create(&bulk)].into_iter().chain(parts).collect()))
     };
@@ -229,7 +229,7 @@ async fn preview(call: Call, sent: SentBody<FormBody<BulkBody>>) -> ApiResult<Js
     drop(write);
     let (edit, products) = select(&call, body).await?;
     let shop = &call.api.shop;
-    let (rows, rules, now_ms) = (shop.read_local()?, shop.rules()?, shop.wall_ms());
+    let (rows, rules, now_ms) = (shop.read_local()?, shop.rules()?, shop.now_ms());
     let (index, staleness) = (rows.index(), rows.staleness());
     let rehearsal = shop.run_blocking(move || rehearse(&rows, rules.pricing.set(), &edit, &products, now_ms));
     Ok(Json::new(&rehearsal.await.map_err(Problem::storage)??).read_at(index, staleness))

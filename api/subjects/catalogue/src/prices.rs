@@ -124,7 +124,7 @@ async fn resolve(call: Call) -> ApiResult<Json<ResolvedPriceView>> {
         quantity: quantity.unwrap_or(1),
         customer_level: level.as_deref(),
         agent_tier: tier.as_deref(),
-        at_ms: at.map_or_else(|| call.api.shop.wall_ms(), |at| at.ms()),
+        at_ms: at.map_or_else(|| call.api.shop.now_ms(), |at| at.ms()),
     };
     let candidates = price_candidates(&query, rules.price_lists.values().map(|list| &**list));
     let chosen = candidates.first().filter(|first| first.why == PriceReason::Chosen).map(|first| first.price);

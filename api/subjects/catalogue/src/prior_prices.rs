@@ -75,7 +75,7 @@ async fn read(call: Call, id: DocumentId<Product>) -> ApiResult<Json<ProductPrio
     let rows = call.view(Reading::One).await?;
     let document = documents::find(&rows, id)?;
     let rules = call.api.shop.rules()?;
-    let now_ms = call.api.shop.wall_ms();
+    let now_ms = call.api.shop.now_ms();
     let index = rows.index();
     let staleness = rows.staleness();
 

@@ -217,7 +217,7 @@ async fn list(call: Call) -> ApiResult<Json<CountedPageView<ProductView>>> {
     let page = spawn_blocking(move || {
         let next = selected.ids.last().filter(|_| selected.has_more).map(|id| id.uid().0);
         let mut data = Vec::with_capacity(selected.ids.len());
-        let pricing = GuestPricing::new(api.shop.rules()?, &rows, api.shop.wall_ms())?;
+        let pricing = GuestPricing::new(api.shop.rules()?, &rows, api.shop.now_ms())?;
         for id in selected.ids {
             let document = rows.document(id)?;
             data.extend(document.map(|document| ProductView::read(&rows, &pricing, &document)).transpose()?);

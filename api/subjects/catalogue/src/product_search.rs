@@ -184,7 +184,7 @@ async fn run(search: ProductSearch, call: &Call) -> ApiResult<(FoundPage, u64)> 
             let (products, ids) = (&tables.products, &matches.page.ids);
             if !search.selection.needs_listings(search.sorting.0) {
                 let rows = shop.read_local()?;
-                let pricing = GuestPricing::new(rules, &rows, shop.wall_ms())?;
+                let pricing = GuestPricing::new(rules, &rows, shop.now_ms())?;
                 products.refresh_listings(ids, &tables.skus, &rows, pricing)?;
             }
             let data = ids.iter().filter_map(|id| products.get(Uid(*id))).map(FoundProductView::from).collect();

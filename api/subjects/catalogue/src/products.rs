@@ -188,7 +188,7 @@ async fn read(call: Call) -> ApiResult<Json<ProductView>> {
     let shop = call.api.shop.clone();
     // A product can have hundreds of variants, and the threads of requests also decide orders.
     let reply = spawn_blocking(move || -> ApiResult<Json<ProductView>> {
-        let pricing = GuestPricing::new(shop.rules()?, &view, shop.wall_ms())?;
+        let pricing = GuestPricing::new(shop.rules()?, &view, shop.now_ms())?;
         Ok(Json::new(&ProductView::read(&view, &pricing, &document)?).version(document.version).read(&view))
     });
     reply.await.map_err(Problem::storage)?

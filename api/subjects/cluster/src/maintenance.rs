@@ -61,7 +61,7 @@ pub fn endpoints() -> Vec<Endpoint> {
 }
 
 pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
-    let now_ms = api.shop.wall_ms();
+    let now_ms = api.shop.now_ms();
     let overdue_ms = api.shop.maintenance().active(now_ms).map(|window| now_ms - window.ends_at.ms());
     page.gauge("agora_maintenance", "1 during a maintenance window.", u64::from(overdue_ms.is_some()));
     let overdue_s = overdue_ms.unwrap_or(0).max(0).unsigned_abs() / 1_000;
@@ -149,7 +149,7 @@ impl NewMaintenanceWindow {
 }
 
 fn now(call: &Call) -> Timestamp {
-    Timestamp::clamped(call.api.shop.wall_ms())
+    Timestamp::clamped(call.api.shop.now_ms())
 }
 
 fn show(call: &Call, plan: MaintenancePlan) -> Json<ListedWindows> {
@@ -163,7 +163,7 @@ async fn read(call: Call) -> ApiResult<Json<ListedWindows>> {
 }
 
 async fn notices(call: Call) -> ApiResult<Json<MaintenanceNotices>> {
-    let (plan, now_ms) = (call.api.shop.maintenance(), call.api.shop.wall_ms());
+    let (plan, now_ms) = (call.api.shop.maintenance(), call.api.shop.now_ms());
     let planned = plan.planned(now_ms).map(Into::into).collect();
     Ok(Json::new(&MaintenanceNotices { active: plan.active(now_ms).map(Into::into), planned }))
 }

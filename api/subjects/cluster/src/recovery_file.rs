@@ -74,7 +74,7 @@ async fn save(call: Call, _: NoBody) -> ApiResult<Json<RecoveryFileText>> {
     let file = current(&call.api)?;
     let index = record(&call, &file).await?;
 
-    let now = Timestamp::clamped(call.api.shop.wall_ms());
+    let now = Timestamp::clamped(call.api.shop.now_ms());
     let body = RecoveryFileText { name: format!("agora-recovery-{:.10}.txt", now.to_string()), text: file.text(now) };
     Ok(Json::new(&body).written_at(index, false).with_header(CACHE_CONTROL, "no-store"))
 }

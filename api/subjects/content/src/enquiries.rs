@@ -126,7 +126,7 @@ async fn receive(mut call: Call, sent: Later<SentBody<NewEnquiry>>) -> ApiResult
 
     if !is_retry {
         call.api.limits.count_enquiry(call.network)?;
-        let expires_at = Timestamp::clamped(call.api.shop.wall_ms() + KEPT_MS);
+        let expires_at = Timestamp::clamped(call.api.shop.now_ms() + KEPT_MS);
         let enquiry = Enquiry { is_open: true, name, email, text, expires_at, code: Some(code) };
         documents::create_once(&call, &enquiry).await?;
     }

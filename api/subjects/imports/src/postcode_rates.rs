@@ -204,7 +204,7 @@ async fn import(mut call: Call) -> ApiResult<Json<PostcodeRateImport>> {
 
     let file = call.file(FILE_BYTES_MAX, FILE_TIMEOUT, &api.bodies).await?;
     let rows = api.shop.read(Consistency::Linearizable, None, Instant::now() + write_timeout).await?;
-    let now_ms = api.shop.wall_ms();
+    let now_ms = api.shop.now_ms();
     let (result, commands) =
         spawn_blocking(move || plan(&file, merges, &rows, now_ms)).await.map_err(Problem::storage)??;
     if is_dry_run {

@@ -133,7 +133,7 @@ impl<'a> InvoiceIssuer<'a> {
             zone: shop_zone(api, view)?,
             logo: view.content::<ShopLook>(ShopLook::KIND.only_id())?.and_then(|look| look.logo),
             terms: view.content::<AppliedCountry>(AppliedCountry::KIND.only_id())?.and_then(|file| file.invoices),
-            now_ms: api.shop.wall_ms(),
+            now_ms: api.shop.now_ms(),
             requests: Vec::new(),
             paper_bytes: 0,
         })

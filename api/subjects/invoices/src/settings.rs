@@ -103,7 +103,7 @@ async fn read_counter(call: Call) -> ApiResult<Json<InvoiceCounterView>> {
     call.check_whole_shop("the numbers of invoices")?;
     let view = call.view(Reading::One).await?;
     let (counter, settings) = (counter_in(&view)?.content, invoice_settings(&view)?);
-    let today = shop_zone(&call.api, &view)?.written(call.api.shop.wall_ms(), DAY_PATTERN);
+    let today = shop_zone(&call.api, &view)?.written(call.api.shop.now_ms(), DAY_PATTERN);
     let next = |kind| Some(counter.next(&settings, kind, &today).last_number());
     let body = InvoiceCounterView {
         next_invoice_number: next(InvoiceType::Invoice),

@@ -119,7 +119,7 @@ pub fn facts(
             .map(|change| Variables { note: default_text(language, "changes", change).to_owned(), ..facts }),
         Scene::OrderCompleted | Scene::VatKept => order.map(|_| facts),
         Scene::ReviewRequest => {
-            let is_awaited = order.map_or(Ok(false), |order| view.awaits_review(&order, api.shop.wall_ms()))?;
+            let is_awaited = order.map_or(Ok(false), |order| view.awaits_review(&order, api.shop.now_ms()))?;
             (is_awaited || message.status != NotificationStatus::Pending).then_some(facts)
         }
         // Like the order's page, the message does not repeat what staff have written about the step.

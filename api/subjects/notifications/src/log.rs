@@ -169,7 +169,7 @@ pub fn shown(call: &Call, view: &ReadView, document: &Document, message: &Notifi
 /// Whether it is a planned reminder that will be removed instead of sent.
 fn is_void_reminder(call: &Call, view: &ReadView, message: &Notification) -> ApiResult<bool> {
     let is_planned = message.status == NotificationStatus::Pending && message.resend_of.is_none();
-    Ok(message.scene == Scene::OrderReminder && is_planned && is_needless(view, message, call.api.shop.wall_ms())?)
+    Ok(message.scene == Scene::OrderReminder && is_planned && is_needless(view, message, call.api.shop.now_ms())?)
 }
 
 async fn list(call: Call) -> ApiResult<Json<PageView<NotificationView>>> {

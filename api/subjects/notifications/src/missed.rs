@@ -53,7 +53,7 @@ pub fn is_missed(api: &ApiState, view: &ReadView, id: Uid, message: &Notificatio
     }
 
     Ok(view.document_by_code::<Notification>(&code_of_copy(id))?.is_none()
-        && !is_needless(view, message, api.shop.wall_ms())?
+        && !is_needless(view, message, api.shop.now_ms())?
         && !is_outdated(view, id, message)?)
 }
 

@@ -79,7 +79,7 @@ fn copy(api: &ApiState, view: &ReadView, id: Uid, original: &Notification) -> Ap
         return Ok(None);
     };
 
-    let now_ms = api.shop.wall_ms();
+    let now_ms = api.shop.now_ms();
     let order = original.order_id.filter(|_| can_demand(original.scene)).map_or(Ok(None), |id| view.order(id))?;
     let copy = Notification {
         order_version: order.map(|order| order.steps.len() as u64).or(original.order_version),
@@ -130,7 +130,7 @@ async fn resend(call: Call, id: DocumentId<Notification>, _: NoBody) -> ApiResul
     let Some(request) = copy(&call.api, &view, id.uid(), &original)? else {
         return Err(refused("no active channel carries this message"));
     };
-    if is_needless(&view, &original, call.api.shop.wall_ms())? && !call.is_retry(&view)? {
+    if is_needless(&view, &original, call.api.shop.now_ms())? && !call.is_retry(&view)? {
         return Err(refused(NOT_DUE).because("PAYMENT_NOT_DUE"));
     }
 

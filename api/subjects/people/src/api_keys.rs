@@ -85,7 +85,7 @@ async fn create(call: Call, JsonBody(mut given): JsonBody<NewApiKey>) -> ApiResu
         check.wrong("/permissions", "REQUIRED", "must have at least one permission");
     }
     let expires_at = check.value("/expires_at", given.expires_at);
-    if expires_at.is_some_and(|at| at.ms() / 1_000 <= call.api.shop.wall_s() as i64) {
+    if expires_at.is_some_and(|at| at.ms() / 1_000 <= call.api.shop.now_s() as i64) {
         check.wrong("/expires_at", "OUT_OF_RANGE", "must be in the future");
     }
     let account_id = match given.account_id.0 {

@@ -50,7 +50,7 @@ impl Mails {
     /// For the e-mails that accompany a change. They wait while a restore has paused the channel.
     pub fn available(api: &ApiState, view: &ReadView) -> ApiResult<Option<Self>> {
         let lineage = if accepts_mail(api, view)? { api.lineage() } else { None };
-        Ok(lineage.map(|lineage| Self { api: api.clone(), lineage, now_ms: api.shop.wall_ms() }))
+        Ok(lineage.map(|lineage| Self { api: api.clone(), lineage, now_ms: api.shop.now_ms() }))
     }
 
     /// # Errors
@@ -66,7 +66,7 @@ impl Mails {
     /// Like [`Self::new`], but a retry gets its stored response even if the shop no longer sends e-mail.
     pub fn for_write(api: &ApiState, view: &ReadView, is_retry: bool) -> ApiResult<Self> {
         match api.lineage() {
-            Some(lineage) if is_retry => Ok(Self { api: api.clone(), lineage, now_ms: api.shop.wall_ms() }),
+            Some(lineage) if is_retry => Ok(Self { api: api.clone(), lineage, now_ms: api.shop.now_ms() }),
             _ => Self::new(api, view),
         }
     }

@@ -198,7 +198,7 @@ pub async fn begin_with<P: DescribedPerson, const STATUS: u16>(
     addition: P::Addition,
 ) -> ApiResult<TypedReply<P::View, STATUS>> {
     call.act_as(P::actor(id));
-    let now = Timestamp::from_s(call.api.shop.wall_s());
+    let now = Timestamp::from_s(call.api.shop.now_s());
     let client = call.headers.get(USER_AGENT).and_then(|value| value.to_str().ok()).unwrap_or_default();
     let state = SessionState {
         status: SessionStatus::Active,
@@ -236,7 +236,7 @@ fn is_unusual_sign_in<P: Person>(call: &Call, id: Uid, person: &P) -> ApiResult<
 
 /// Returns the number of a browser that has signed in to the account before.
 fn known_browser(call: &Call, audience: Audience, account: u128) -> Option<u128> {
-    call.api.tokens.browser(cookie_value(call, browser_cookie(audience))?, account, call.api.shop.wall_s())
+    call.api.tokens.browser(cookie_value(call, browser_cookie(audience))?, account, call.api.shop.now_s())
 }
 
 /// Ends the oldest sessions of a person who has too many. It counts after the write at `index`, so
@@ -269,12 +269,12 @@ async fn continued<P: DescribedPerson, const STATUS: u16>(
     }
     let view = read(&call.api, Consistency::Local, None).await?;
     let access =
-        AccessToken { session: document.id, index: written.index, expires_s: call.api.shop.wall_s() + ACCESS_TOKEN_S };
+        AccessToken { session: document.id, index: written.index, expires_s: call.api.shop.now_s() + ACCESS_TOKEN_S };
     let refresh = RefreshToken { session: document.id, index: written.index, generation: state.generation };
     let keys = call.api.tokens.of(P::AUDIENCE);
     let account = account_mark(call, person.code().unwrap_or_default(), Some(&person));
     call.api.part::<WrongPasswords>().signed_in(account, call.network);
-    let browser = call.api.tokens.browser_text(account, document.id.0, call.api.shop.wall_s() + KNOWN_FOR.as_secs());
+    let browser = call.api.tokens.browser_text(account, document.id.0, call.api.shop.now_s() + KNOWN_FOR.as_secs());
     let name = browser_cookie(P::AUDIENCE);
     let browser = named_cookie(call, (name, cookie_place(P::AUDIENCE).1), &browser, KNOWN_FOR.as_secs().cast_signed());
 
@@ -347,8 +347,7 @@ pub async fn refresh<P: DescribedPerson>(
     let token = refresh_token(&mut call, P::AUDIENCE, proof.into())?;
     let (id, person) = person_of::<P>(&read_session(&call.api, token.index).await?, token.session)?;
     call.act_as(P::actor(id));
-    let action =
-        SessionAction::Refresh { generation: token.generation, now: Timestamp::from_s(call.api.shop.wall_s()) };
+    let action = SessionAction::Refresh { generation: token.generation, now: Timestamp::from_s(call.api.shop.now_s()) };
     let written = call.write_once(DocumentRequest::perform::<P::Session>(token.session, &action)).await;
     let written = written.map_err(|problem| if problem.code == Code::NotFound { session_ended() } else { problem })?;
     continued(&call, &written, person, P::Addition::default()).await
@@ -420,7 +419,7 @@ pub async fn confirm_customer(call: &Call, current_password: Option<String>) -> 
         let missing = || Problem::invalid(FieldError::body("/current_password", "REQUIRED", "is required"));
         return check_current_password(call, id, &customer, current_password.ok_or_else(missing)?).await;
     }
-    if call.api.shop.wall_ms() - began_ms > RECENT_MS {
+    if call.api.shop.now_ms() - began_ms > RECENT_MS {
         let problem = Problem::new(Code::Forbidden, "this change needs a recent sign-in: sign in again");
         return Err(problem.with(Details::Coded(json!({"reason": "SIGN_IN_AGAIN"}))));
     }

@@ -37,7 +37,7 @@ pub fn random<const N: usize>() -> ApiResult<[u8; N]> {
 /// Returns a text that its client can read, but not change. It ends with the lineage, because a
 /// restore brings back states in which it was unused.
 pub fn seal_step(api: &ApiState, purpose: &str, state: &impl Serialize) -> String {
-    let content = (api.shop.wall_ms() + STEP_S * 1_000, api.lineage(), state);
+    let content = (api.shop.now_ms() + STEP_S * 1_000, api.lineage(), state);
     seal(&api.tokens.secret(purpose, 0), json_text(&content).into_bytes())
 }
 
@@ -46,7 +46,7 @@ pub fn seal_step(api: &ApiState, purpose: &str, state: &impl Serialize) -> Strin
 pub fn open_step<T: DeserializeOwned>(api: &ApiState, purpose: &str, text: &str) -> ApiResult<T> {
     let bytes = api.tokens.open(purpose, text).unwrap_or_default();
     match serde_json::from_slice::<(i64, Option<u128>, T)>(&bytes) {
-        Ok((expires_ms, lineage, state)) if api.shop.wall_ms() < expires_ms && lineage == api.lineage() => Ok(state),
+        Ok((expires_ms, lineage, state)) if api.shop.now_ms() < expires_ms && lineage == api.lineage() => Ok(state),
         _ => Err(step_expired()),
     }
 }

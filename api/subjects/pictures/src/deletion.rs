@@ -58,7 +58,7 @@ async fn complete_some(api: &ApiState) -> ApiResult<()> {
         }
         let file: MediaFile = document.read()?;
         let is_deleted = !is_used(&used, &file) && remove_if_allowed(api, &file).await?;
-        let deleted_at = is_deleted.then(|| Timestamp::clamped(api.shop.wall_ms()));
+        let deleted_at = is_deleted.then(|| Timestamp::clamped(api.shop.now_ms()));
         let file = MediaFile { is_deleting: false, deleted_at, ..file };
         replace(api, Requester::of(Actor::Timer), &document, &file).await?;
     }

@@ -197,7 +197,7 @@ async fn renew(api: &ApiState, stored: StoredPicture, requester: Requester) -> A
     if file.is_deleting {
         return Err(busy());
     }
-    let is_old = file.order_id.is_none() && api.shop.wall_ms() - stored.document.updated_ms >= RENEWAL_MS;
+    let is_old = file.order_id.is_none() && api.shop.now_ms() - stored.document.updated_ms >= RENEWAL_MS;
     let is_upgraded = api.shop.read_local()?.state().feature_level >= AUDIT_LEVEL;
     if stored.is_replayed || !is_upgraded || !(is_old || file.is_removed()) {
         return Ok(stored);

@@ -46,7 +46,7 @@ pub async fn has_copied(api: &ApiState, member: u64, joined_ms: i64) -> bool {
     }
 
     let Some(copied) = copied_by(api, member).await else { return false };
-    covers(api, copied, joined_ms.max(api.shop.wall_ms() - MINUTE_MS)).unwrap_or(false)
+    covers(api, copied, joined_ms.max(api.shop.now_ms() - MINUTE_MS)).unwrap_or(false)
 }
 
 /// Whether the files up to the id `copied` are all that were created until a time.
@@ -74,7 +74,7 @@ pub async fn check_removable(api: &ApiState, member: u64) -> ApiResult<()> {
     let own = copied_by(api, member).await;
     let Some(best) = best.filter(|best| Some(*best) < own) else { return Ok(()) };
     // A recent picture got its second copy with the upload.
-    if covers(api, best, api.shop.wall_ms() - MINUTE_MS)? {
+    if covers(api, best, api.shop.now_ms() - MINUTE_MS)? {
         return Ok(());
     }
     let detail =

@@ -210,7 +210,7 @@ async fn try_condition(
         let findings = match cart {
             Some(id) => {
                 let cart: Cart = documents::find(&view, id)?.read()?;
-                trial.on_cart(&shop.quote_cart(&view, &cart, true)?, shop.wall_ms())?
+                trial.on_cart(&shop.quote_cart(&view, &cart, true)?, shop.now_ms())?
             }
             None => trial.on_orders(start..cursor)?,
         };

@@ -191,7 +191,7 @@ async fn apply(mut call: Call, sent: Later<SentBody<CountryChoice>>) -> ApiResul
     let is_dry_run = call.query()?.read("dry_run", "true or false", |text| text.parse().ok())? == Some(true);
     let sent = sent.receive(&mut call).await?;
     let write = RuleWrite::new(&call, &sent).await?;
-    let now_ms = call.api.shop.wall_ms();
+    let now_ms = call.api.shop.now_ms();
 
     if is_dry_run {
         let (request, differences) = preview(&write, now_ms)?;

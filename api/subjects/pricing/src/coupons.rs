@@ -124,7 +124,7 @@ pub fn customer_of(call: &Call, given: Option<GivenId<AccountId>>) -> ApiResult<
 /// Shows a coupon with its current status. The reason of a revocation is for staff only.
 fn show(call: &Call, rows: &ReadView, document: &Document) -> ApiResult<DocumentView<Coupon>> {
     let mut coupon = call.api.shop.rules()?.extended(rows.revoked_if_unearned(document.read()?)?);
-    coupon.status = coupon.status_at(call.api.shop.wall_ms());
+    coupon.status = coupon.status_at(call.api.shop.now_ms());
     coupon.revoke_reason.take_if(|_| call.caller.account.is_some());
     Ok(DocumentView::with(coupon, document, document.index))
 }

@@ -107,7 +107,7 @@ async fn join_queue(
         admitted_at: place.admitted_at,
         expires_at: place.expires_at,
         // The client's own clock may be wrong.
-        wait_ms: (from_ms - call.api.shop.wall_ms()).max(0).unsigned_abs(),
+        wait_ms: (from_ms - call.api.shop.now_ms()).max(0).unsigned_abs(),
     };
     Ok(Json::new(&body).written(&written))
 }

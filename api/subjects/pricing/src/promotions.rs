@@ -159,7 +159,7 @@ impl CatalogueTree for StoredTree<'_> {
 async fn list_conflicts(call: Call) -> ApiResult<Json<PromotionConflicts>> {
     let rows = call.view(Reading::One).await?;
     let rules = call.api.shop.rules()?;
-    let now_ms = call.api.shop.wall_ms();
+    let now_ms = call.api.shop.now_ms();
     // All pairs are compared, which takes too long for a thread that serves requests.
     let compare = spawn_blocking(move || {
         let tree = StoredTree { rows: &rows, error: OnceCell::new() };

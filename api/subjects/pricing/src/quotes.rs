@@ -54,7 +54,7 @@ async fn quote(call: Call, sent: SentBody<PurchaseBody<'static>>) -> ApiResult<J
     let purchase = requested_purchase(&call, &sent).await?;
     let view = call.view(Reading::One).await?;
     let options =
-        QuoteOptions { now_ms: call.api.shop.wall_ms(), simulation: None, for_visitor: call.caller.is_buyer() };
+        QuoteOptions { now_ms: call.api.shop.now_ms(), simulation: None, for_visitor: call.caller.is_buyer() };
     call.price_basket(purchase.items.len(), move |call| quote_reply(call, &view, &purchase, &options)).await
 }
 
@@ -144,7 +144,7 @@ pub fn shipping_options(
         methods.partition(|(id, _)| own_quote.is_some() && purchase.shipping_method == Some(**id));
     let purchases: Vec<Purchase> =
         others.iter().map(|(id, _)| Purchase { shipping_method: Some(**id), ..purchase.clone() }).collect();
-    let options = &QuoteOptions { now_ms: shop.wall_ms(), simulation: None, for_visitor: call.caller.is_buyer() };
+    let options = &QuoteOptions { now_ms: shop.now_ms(), simulation: None, for_visitor: call.caller.is_buyer() };
     let quotes = shop.quote_each(view, &purchases, options)?;
 
     let mut quoted: Vec<_> = own.into_iter().zip(own_quote).collect();

@@ -125,7 +125,7 @@ async fn read(call: Call) -> ApiResult<Json<SetupProposal>> {
 }
 
 fn proposal(call: &Call, country: &str, region: Option<&str>) -> ApiResult<SetupProposal> {
-    let now_ms = call.api.shop.wall_ms();
+    let now_ms = call.api.shop.now_ms();
     let languages = Languages::built_in();
     let mut storable = call.api.storable_languages().into_iter().map(|id| languages.get(id));
     let later = storable.find(|language| language.facts.countries.iter().any(|code| code == country));

@@ -111,7 +111,7 @@ async fn simulate(call: Call, sent: SentBody<SimulationBody>) -> ApiResult<Json<
     let customer = given.customer.unwrap_or_default();
     let simulation = customer.into_simulation(&mut check, rules);
     let options = QuoteOptions {
-        now_ms: at.map_or_else(|| shop.wall_ms(), Timestamp::ms),
+        now_ms: at.map_or_else(|| shop.now_ms(), Timestamp::ms),
         simulation: Some(simulation),
         for_visitor: false,
     };

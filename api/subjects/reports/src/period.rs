@@ -36,7 +36,7 @@ pub fn read(call: &Call, query: &Query<'_>, rows: &ReadView) -> ApiResult<Range<
             zone.window_bound(text, is_end).map(Timestamp::ms)
         })
     };
-    let to_ms = bound("to", true)?.unwrap_or_else(|| zone.day_start(call.api.shop.wall_ms(), 1));
+    let to_ms = bound("to", true)?.unwrap_or_else(|| zone.day_start(call.api.shop.now_ms(), 1));
     let from_ms = bound("from", false)?.unwrap_or_else(|| zone.day_start(to_ms - 1, 1 - DEFAULT_DAYS));
     Ok(from_ms..to_ms)
 }

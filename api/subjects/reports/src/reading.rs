@@ -177,7 +177,7 @@ impl FactReading {
         Ok(Self {
             store: fact_store(api).clone(),
             as_of: progress.index,
-            now_ms: api.shop.wall_ms(),
+            now_ms: api.shop.now_ms(),
             as_of_ms: progress.time_ms,
             progress,
             zone: ShopZone::named(settings.time_zone.as_deref()),

@@ -297,7 +297,7 @@ impl SearchedTasks {
 
         let mut debts = rows.agent_debts(None)?;
         debts.dedup_by_key(|debt| debt.agent_id);
-        let found = Self { agents_owing: debts.len(), underpriced: underpriced_orders(rows, api.shop.wall_ms())? };
+        let found = Self { agents_owing: debts.len(), underpriced: underpriced_orders(rows, api.shop.now_ms())? };
 
         let agents = waiting::<Agent>(rows, ListKey::ALL, true)?.unwrap_or(0);
         let cost = (to_ship + agents).min(Self::ROWS_MAX) * Self::ROW_COST;
@@ -340,7 +340,7 @@ async fn tasks(call: Call) -> ApiResult<Json<TasksView>> {
     let lineage = call.api.lineage().filter(|_| has_agents);
     let restore = rows
         .latest::<BackupChange>(BackupChange::RESTORES)?
-        .filter(|(id, _)| call.api.shop.wall_ms() < id.time_ms() + DAY_MS);
+        .filter(|(id, _)| call.api.shop.now_ms() < id.time_ms() + DAY_MS);
     let body = TasksView {
         to_ship,
         to_ship_since,
@@ -351,7 +351,7 @@ async fn tasks(call: Call) -> ApiResult<Json<TasksView>> {
         is_copy: call.api.config.backups.is_copy.then_some(true),
         restored_state_at: restore.and_then(|(_, restore)| restore.restored_state_at),
         recovery_file_outdated: RecoveryFileState::read(&call.api, &rows)?.is_outdated().then_some(true),
-        prior_prices_stalled: PriorPrices::are_stalled(&rows, call.api.shop.wall_ms())?.then_some(true),
+        prior_prices_stalled: PriorPrices::are_stalled(&rows, call.api.shop.now_ms())?.then_some(true),
         paused_work: Some(call.api.paused_work(&rows)?.len()).filter(|count| *count > 0),
         unpaid,
         uncollected,
@@ -359,9 +359,9 @@ async fn tasks(call: Call) -> ApiResult<Json<TasksView>> {
         to_refund,
         aftersales_to_review,
         aftersales_to_inspect,
-        aftersales_overdue: if has_orders { rows.overdue_cases(call.api.shop.wall_ms())? } else { None },
+        aftersales_overdue: if has_orders { rows.overdue_cases(call.api.shop.now_ms())? } else { None },
         aftersales_unpaid: if has_orders { rows.unpaid_exchanges()? } else { None },
-        revocations_to_refund: if has_orders { rows.due_revocation_refunds(call.api.shop.wall_ms())? } else { None },
+        revocations_to_refund: if has_orders { rows.due_revocation_refunds(call.api.shop.now_ms())? } else { None },
         enquiries_open: waiting::<Enquiry>(&rows, Enquiry::OPEN, call.may(Permission::CustomersRead))?,
         revocations_open: waiting::<OrderRevocation>(&rows, OrderRevocation::OPEN, has_orders)?,
         shortfalls_open: waiting::<Shortfall>(&rows, Shortfall::OPEN, has_orders)?,
@@ -526,7 +526,7 @@ async fn live(call: Call) -> ApiResult<Json<LiveReportView<'static>>> {
     let settings = settings_in(&rows, &call.api.shop)?;
     let zone = ShopZone::named(settings.time_zone.as_deref());
     let currency = settings.currency.unwrap_or(Currency::CNY);
-    let now_ms = call.api.shop.wall_ms() / 1_000 * 1_000;
+    let now_ms = call.api.shop.now_ms() / 1_000 * 1_000;
     let (steps, earlier) = (span.steps(&zone, now_ms, 0), span.steps(&zone, now_ms, 7));
     let period = (span_name, steps.first().copied(), currency);
     let buyers_today = crate::cohorts::buyers_today(&call).await;

@@ -100,7 +100,7 @@ fn in_rules(call: &Call, rules: &ShopRules, rows: &ReadView) -> ApiResult<Vec<Li
         });
     }
     if let Some(policy) = &set.tax.policy {
-        listed.extend(in_tax_tables(policy, rows, call.api.shop.wall_ms())?);
+        listed.extend(in_tax_tables(policy, rows, call.api.shop.now_ms())?);
     }
     listed.extend(in_invoices(rows)?);
     for (resource, id, content) in resources {

@@ -111,7 +111,7 @@ async fn reviewable(call: Call, id: OrderId) -> ApiResult<Json<Reviewable>> {
     let rows = call.view(Reading::One).await?;
     let order = own_order(&call, &rows, id)?;
     let settings = rows.review_settings()?;
-    let until = settings.is_open(&order, call.api.shop.wall_ms()).then(|| settings.deadline(&order));
+    let until = settings.is_open(&order, call.api.shop.now_ms()).then(|| settings.deadline(&order));
 
     let language = accepted_language(&call)?.unwrap_or(call.api.shop.rules()?.languages.own);
     let mut products = Vec::new();
@@ -135,7 +135,7 @@ async fn reviewable(call: Call, id: OrderId) -> ApiResult<Json<Reviewable>> {
 async fn write(call: Call, sent: SentBody<NewReview>) -> ApiResult<Created<ReviewView>> {
     let given = sent.valid()?;
     let order = given.order_no;
-    let review = review_of(given, Timestamp::clamped(call.api.shop.wall_ms()));
+    let review = review_of(given, Timestamp::clamped(call.api.shop.now_ms()));
     order_of_author(&call, order).await?;
 
     let written = call.write_under(call.key_of_content(sent.bytes())?, DocumentRequest::create(&review)).await?;
@@ -157,7 +157,7 @@ fn review_of(given: Checked<NewReview>, now: Timestamp) -> Review {
 async fn upload(call: Call) -> ApiResult<Created<OrderPhoto>> {
     let id = order_photos::order_of(&call)?;
     let (rows, order) = order_of_author(&call, id).await?;
-    if !rows.review_settings()?.is_open(&order, call.api.shop.wall_ms()) || order.reviewable_skus().is_empty() {
+    if !rows.review_settings()?.is_open(&order, call.api.shop.now_ms()) || order.reviewable_skus().is_empty() {
         return Err(Problem::new(Code::InvalidTransition, "this order has nothing that can be reviewed now"));
     }
 

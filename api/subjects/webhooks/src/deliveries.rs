@@ -224,7 +224,7 @@ async fn send_test(
         Some(id) => sender.subscription.message(&view, WaitingEvent { id, previous_id: None })?,
         None => merge([
             sender.subscription.own_message("", wanted),
-            sample_event(wanted, call.api.shop.wall_ms()).unwrap_or_default(),
+            sample_event(wanted, call.api.shop.now_ms()).unwrap_or_default(),
         ]),
     };
     drop(view);

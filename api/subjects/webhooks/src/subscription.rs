@@ -106,7 +106,7 @@ impl WebhookSubscription {
         json!(OwnMessage {
             id,
             event_type,
-            timestamp: Time(self.api.shop.wall_ms()),
+            timestamp: Time(self.api.shop.now_ms()),
             lineage: Text(Trace(self.lineage)),
             previous_id: None,
             data: Map::new(),

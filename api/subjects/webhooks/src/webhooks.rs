@@ -297,7 +297,7 @@ async fn rotate(call: Call, id: DocumentId<Webhook>, _: NoBody) -> ApiResult<Jso
     let secret = WebhookSecret::text_of(&call.secret("webhook", &id.uid().to_string())?);
     let action = WebhookAction::RotateSecret {
         sealed_secret: call.api.part::<OutletAccess>().seal(&secret),
-        previous_expires_at: Timestamp::clamped(call.api.shop.wall_ms() + ROTATION_MS),
+        previous_expires_at: Timestamp::clamped(call.api.shop.now_ms() + ROTATION_MS),
     };
     with_secret(&call, &write.perform(&call, &[], None, action).await?)
 }

@@ -74,7 +74,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
 
 /// Returns the present day of the shop, such as `2026-11-20`.
 fn today(call: &Call, view: &ReadView) -> ApiResult<String> {
-    Ok(shop_zone(call, view)?.0.written(call.api.shop.wall_ms(), "%Y-%m-%d"))
+    Ok(shop_zone(call, view)?.0.written(call.api.shop.now_ms(), "%Y-%m-%d"))
 }
 
 /// What the form of a withdrawal needs. A limit is null if there is none.
@@ -130,7 +130,7 @@ async fn terms(call: Call) -> ApiResult<Json<WithdrawalTerms>> {
         channels.retain(|channel| *channel != WithdrawalChannel::Wechat);
     }
     let money = |minor| MoneyView::from(Money::new(minor, currency));
-    let allowance = view.wechat_allowance(id.uid(), rules, call.api.shop.wall_ms())?;
+    let allowance = view.wechat_allowance(id.uid(), rules, call.api.shop.now_ms())?;
     let wechat = channels.contains(&WithdrawalChannel::Wechat).then(|| WechatPayoutTerms {
         min: money(rules.amount_minor_for(WECHAT_PAYOUT_MINOR_MIN)),
         max: allowance.max_minor.map(money),

@@ -159,7 +159,7 @@ async fn read(call: Call) -> ApiResult<Json<AgentStatement>> {
     let view = call.view_from(Reading::One, cursor.map_or(0, |cursor| cursor.index)).await?;
     let (zone, zone_name) = shop_zone(&call, &view)?;
     let month = query.read_given("month", "a month such as 2026-11", |name| StatementMonth::parse(name, &zone))?;
-    let month = month.or_else(|| StatementMonth::parse(&zone.written(call.api.shop.wall_ms(), "%Y-%m"), &zone));
+    let month = month.or_else(|| StatementMonth::parse(&zone.written(call.api.shop.now_ms(), "%Y-%m"), &zone));
     let month = month.ok_or_else(|| Problem::storage("the clock of this node shows no valid month"))?;
     let statement = MonthlyStatement::read(&view, ChosenBalance::read(&call, &view)?, month)?;
     if !is_json {

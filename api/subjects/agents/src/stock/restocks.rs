@@ -116,7 +116,7 @@ async fn quote(mut call: Call, body: Later<JsonBody<AgentRestockBody>>) -> ApiRe
     let rejected = |rejection: Rejection| Box::new(Problem::from(&rejection));
     purchase.account = Some(agent.customer_id);
     let options =
-        QuoteOptions { now_ms: call.api.shop.wall_ms(), simulation: None, for_visitor: call.caller.is_buyer() };
+        QuoteOptions { now_ms: call.api.shop.now_ms(), simulation: None, for_visitor: call.caller.is_buyer() };
     call.fetch_rates(&purchase, true).await;
     let view = call.view(Reading::One).await?;
     let pricing = call.price_basket(purchase.items.len(), move |call| {

@@ -123,7 +123,7 @@ impl MiniProgram {
 
     async fn draw_code(&self, call: &Call, invite_code: &str, is_trial: bool) -> Result<String, SendFailure> {
         let _slot = PLATFORM_CALLS.take(&call.api).await;
-        let now_ms = call.api.shop.wall_ms();
+        let now_ms = call.api.shop.now_ms();
         match self {
             Self::Wechat(app) => app.client.mini_program_code(HOME_PAGE, invite_code, is_trial, now_ms).await,
             Self::Alipay(app) => {

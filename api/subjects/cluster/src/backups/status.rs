@@ -315,7 +315,7 @@ async fn drill(call: Call, _: NoBody) -> ApiResult<Json<BackupDrill>> {
 }
 
 async fn plan(call: Call) -> ApiResult<Json<RestorePlan>> {
-    let read = |text: &str| RestoreTarget::parse(text, call.api.shop.wall_ms());
+    let read = |text: &str| RestoreTarget::parse(text, call.api.shop.now_ms());
     let target = call.query()?.read("to", RestoreTarget::FORMS, read)?.unwrap_or(RestoreTarget::Latest);
     let view = blocking(&call.api, BackupTask::Checking, move |node| {
         RestorePlan::of(&node.library().store()?.plan(None, target)?)

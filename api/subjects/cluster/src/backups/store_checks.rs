@@ -108,7 +108,7 @@ fn take_inventory(node: &BackupWorker, age_max: Duration) {
     node.store.report.lock().is_on_data_disk = is_on_data_disk;
     api.part::<NodeRecovery>().is_on_data_disk.store(is_on_data_disk, Ordering::Relaxed);
 
-    let taken_ms = Some(api.shop.wall_ms());
+    let taken_ms = Some(api.shop.now_ms());
     let found = node.library().store().and_then(|store| {
         let found = store.inventory()?;
         // A backup that was deleted meanwhile must leave the overview before it counts as incomplete.

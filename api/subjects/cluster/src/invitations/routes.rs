@@ -87,7 +87,7 @@ async fn invite(call: Call, JsonBody(new): JsonBody<NewNodeInvitation>) -> ApiRe
     }
     call.require_level(TERMS_LEVEL)?;
 
-    let expires_at = Timestamp::clamped(call.api.shop.wall_ms() + i64::from(new.valid_s) * 1_000);
+    let expires_at = Timestamp::clamped(call.api.shop.now_ms() + i64::from(new.valid_s) * 1_000);
     let stored = write_version(&call, id, 0, &NodeInvitation { expires_at, used_by: None, ticket: None }).await?;
     Ok(Json::new(&RecordedNodeInvitation { expires_at: stored.expires_at }))
 }
@@ -159,7 +159,7 @@ async fn write_version(call: &Call, id: Uid, version: u64, next: &NodeInvitation
 }
 
 fn check(api: &ApiState, invitation: &NodeInvitation, ticket: &str) -> ApiResult<()> {
-    invitation.refusal(ticket, api.shop.wall_ms()).map_or(Ok(()), |reason| Err(refused(&reason)))
+    invitation.refusal(ticket, api.shop.now_ms()).map_or(Ok(()), |reason| Err(refused(&reason)))
 }
 
 fn secrets(api: &ApiState, host: &dyn InvitingHost) -> ApiResult<NodeSecrets> {

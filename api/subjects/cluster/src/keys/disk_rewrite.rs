@@ -79,7 +79,7 @@ fn rewrite_if_due(api: &ApiState, runtime: &Handle, erased: &mut ErasedData) -> 
     let board = api.part::<DiskBoard>();
     let period_ms = board.policy.lock().rewrite_after_ms;
     let due_ms = erased.due_ms(api, period_ms)?;
-    let now_ms = api.shop.wall_ms();
+    let now_ms = api.shop.now_ms();
     board.work.lock().rewrites_at = due_ms.map(Timestamp::clamped);
 
     let keys = api.shop.cluster().disk().keys();
@@ -109,7 +109,7 @@ fn rewrite_if_due(api: &ApiState, runtime: &Handle, erased: &mut ErasedData) -> 
 
     erased.rewritten(index)?;
     find_leftovers(api);
-    tracing::info!(ms = api.shop.wall_ms() - now_ms, "files rewritten");
+    tracing::info!(ms = api.shop.now_ms() - now_ms, "files rewritten");
     photos.and_then(|()| keys.settle(key_id))
 }
 

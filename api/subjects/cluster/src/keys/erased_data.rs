@@ -49,7 +49,7 @@ impl ErasedData {
             return Ok(None);
         }
 
-        let now_ms = api.shop.wall_ms();
+        let now_ms = api.shop.now_ms();
         let begins_now = match self.mark.since_ms {
             // The clock may have been turned back.
             Some(since_ms) => since_ms > now_ms,

@@ -43,7 +43,7 @@ impl KeyChange {
             return blocked("somebody else has just changed the keyring: check it, and repeat the step".to_owned());
         }
         // Ids have log time, and tokens that of a node's clock.
-        let now = Timestamp::clamped(api.shop.wall_ms().max(api.shop.cluster().journal().log_time_ms()));
+        let now = Timestamp::clamped(api.shop.now_ms().max(api.shop.cluster().journal().log_time_ms()));
         Ok(Self { next: keys.state().clone(), members, keys, now, index })
     }
 

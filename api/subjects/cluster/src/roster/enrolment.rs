@@ -70,7 +70,7 @@ async fn record(api: &ApiState, new: &Enrolment) -> ApiResult<u64> {
         id,
         ticket: new.ticket.clone(),
         joins_as: new.joins_as,
-        joined_at: Timestamp::clamped(api.shop.wall_ms()),
+        joined_at: Timestamp::clamped(api.shop.now_ms()),
         joined_index: status.applied,
         replaces,
         waits_for: Some(Awaited::Contact),

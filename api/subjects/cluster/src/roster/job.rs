@@ -106,7 +106,7 @@ async fn observe(
     let reaches = others.filter(|other| api.shop.cluster().reaches(member.id, *other)).collect();
 
     // A new node has not been silent before its join.
-    let joined_for_ms = roster.node(member.id).map(|node| api.shop.wall_ms().abs_diff(node.joined_at.ms()));
+    let joined_for_ms = roster.node(member.id).map(|node| api.shop.now_ms().abs_diff(node.joined_at.ms()));
     let silent_ms = [member.heard_ms, joined_for_ms].into_iter().flatten().fold(watched_ms, u64::min);
     SeenMember {
         id: member.id,

@@ -131,7 +131,7 @@ fn amend(
     keep_former_keys(&settled.values, &mut changes);
     if !changes.is_empty() {
         settled.values = with_changes(settled.values.clone(), &changes);
-        settled.revision = api.shop.wall_ms().max(settled.revision.saturating_add(1));
+        settled.revision = api.shop.now_ms().max(settled.revision.saturating_add(1));
     }
 
     let mut unset_ms = stored.content.unset_ms.clone();

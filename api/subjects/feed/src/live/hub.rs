@@ -266,7 +266,7 @@ async fn follow(api: &ApiState, mut after: u64, batches: &watch::Sender<Arc<Live
                 let (view, items) = found.map_err(Problem::storage)?;
                 route(clients, &view, &items, &mut hints)?;
                 if let Some(oldest) = items.first() {
-                    let age_ms = (api.shop.wall_ms() - oldest.time_ms).max(0).unsigned_abs();
+                    let age_ms = (api.shop.now_ms() - oldest.time_ms).max(0).unsigned_abs();
                     api.part::<LiveHub>().push.record_us(age_ms.saturating_mul(1_000));
                 }
                 batches.send_replace(Arc::new(LiveBatch { after, last: reader.after(), items }));

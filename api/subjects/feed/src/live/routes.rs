@@ -94,7 +94,7 @@ struct SocketTicketView {
 }
 
 async fn create_ticket(call: Call) -> ApiResult<Json<SocketTicketView>> {
-    let ticket = tickets::issue(&call.api, call.caller, call.api.shop.wall_s())?;
+    let ticket = tickets::issue(&call.api, call.caller, call.api.shop.now_s())?;
     Ok(Json::new(&SocketTicketView { ticket, expires_in: TICKET_S }))
 }
 

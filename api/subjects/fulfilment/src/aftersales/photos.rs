@@ -27,7 +27,7 @@ async fn check_order(call: &Call, order: OrderId) -> ApiResult<()> {
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     call.require_level(FULFILMENT_LEVEL)?;
     let (orders, rules) = (own_orders(call, &view, order)?, call.api.shop.rules()?);
-    let window = view.return_window(&orders, &rules.checkout, call.api.shop.wall_ms())?;
+    let window = view.return_window(&orders, &rules.checkout, call.api.shop.now_ms())?;
     let ignores_deadline = !call.caller.is_buyer() || !orders[0].cases().is_empty();
     window.check(ignores_deadline).map_err(|refusal| Box::new(Problem::from(&refusal)))
 }

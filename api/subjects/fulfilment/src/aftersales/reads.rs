@@ -85,8 +85,8 @@ pub async fn list(call: Call) -> ApiResult<Json<PageView<CaseView>>> {
             && (statuses.is_empty() || statuses.contains(&case.status))
             && (types.is_empty() || types.contains(&case.kind))
             && !(only_flagged && case.flags.is_empty())
-            && (!only_overdue || case.is_overdue(&view.aftersale_settings()?, call.api.shop.wall_ms()))
-            && (!only_due || case.is_refund_due(call.api.shop.wall_ms()))
+            && (!only_overdue || case.is_overdue(&view.aftersale_settings()?, call.api.shop.now_ms()))
+            && (!only_due || case.is_refund_due(call.api.shop.now_ms()))
             && (!only_unpaid || view.awaits_surcharge(&case)?);
         is_selected.then(|| show(&call, view, case, document)).transpose()
     })

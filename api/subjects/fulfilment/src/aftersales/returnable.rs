@@ -112,7 +112,7 @@ fn show_returnable(call: &Call, view: &ReadView, id: OrderId) -> ApiResult<Json<
     let orders = own_orders(call, view, id)?;
     let rules = call.api.shop.rules()?;
     let (order, mut lines) = (&orders[0], Vec::new());
-    let prices = view.exchange_prices(&orders, &rules, call.api.shop.wall_ms())?;
+    let prices = view.exchange_prices(&orders, &rules, call.api.shop.now_ms())?;
     for (progress, line_id) in order.line_progress().into_iter().zip(1_u32..) {
         let unit = CaseLine::of(&orders, line_id, 1).map_err(|refusal| Problem::from(&refusal))?;
         let (gift, shipped, unshipped) = (unit.is_gift(&orders), progress.free(true), progress.free(false));
@@ -138,7 +138,7 @@ fn show_returnable(call: &Call, view: &ReadView, id: OrderId) -> ApiResult<Json<
             exchanges,
         });
     }
-    let window = view.return_window(&orders, &rules.checkout, call.api.shop.wall_ms())?;
+    let window = view.return_window(&orders, &rules.checkout, call.api.shop.now_ms())?;
     let withheld = orders.last().and_then(|first| first.withheld()).map(MoneyView::from);
     let withdrawal = revocable(call, view, &orders, &lines)?;
     let body = ReturnableView { order_no: id.number(), window, withheld, lines, withdrawal };

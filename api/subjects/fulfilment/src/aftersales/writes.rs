@@ -73,7 +73,7 @@ async fn preview(call: &Call, request: &NewCase) -> ApiResult<Created<AftersaleO
     let view = call.view(Reading::One).await?;
     call.require_level(FULFILMENT_LEVEL)?;
     let (orders, rules) = (own_orders(call, &view, request.order)?, call.api.shop.rules()?);
-    let context = view.case_context(&orders, &sender(call), call.api.shop.wall_ms())?;
+    let context = view.case_context(&orders, &sender(call), call.api.shop.now_ms())?;
     let case = view.new_case(Uid(0), request, &orders, &rules, &context).map_err(|error| match error {
         CaseError::Refused(refusal) => Box::new(Problem::from(&refusal)),
         CaseError::Storage(error) => error.into(),

@@ -72,7 +72,7 @@ async fn process(call: &Call, body: &[u8]) -> Result<&'static str, CallbackFailu
     let is_aborted = is_aborted && call.require_level(AUDIT_LEVEL).is_ok();
     let result = if is_aborted { CarrierResult::Aborted(events) } else { CarrierResult::Pushed(events) };
     let (report, mut after) = (before.report(result), before.clone());
-    after.record(report.clone(), document.id, shop.wall_ms());
+    after.record(report.clone(), document.id, shop.now_ms());
     if after == before {
         return Ok("repeated");
     }

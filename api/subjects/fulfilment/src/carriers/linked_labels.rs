@@ -69,7 +69,7 @@ impl LinkedLabel {
         let copy = LabelCopy {
             order_id: self.order_id,
             data: BASE64_STANDARD.encode(&self.file),
-            expires_at: Timestamp::from_s(api.shop.wall_s() + KEPT_S),
+            expires_at: Timestamp::from_s(api.shop.now_s() + KEPT_S),
         };
         let request = DocumentRequest::put(LabelCopy::id_of(&self.link), &copy);
         let write = write_once(api, Command::Document(request));

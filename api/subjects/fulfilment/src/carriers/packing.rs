@@ -111,7 +111,7 @@ impl Packing {
 
     fn slips(self) -> ApiResult<Vec<ParcelPapers>> {
         let rules = self.shop.rules()?;
-        let time_ms = self.shop.wall_ms();
+        let time_ms = self.shop.now_ms();
         let mut slips: Vec<((OrderId, LocationId), ParcelPapers)> = Vec::new();
         for (order, parcels) in self.orders {
             let carrier = rules.carrier_of(&order).unwrap_or_else(|| "manual".parse().expect("it names a carrier"));
@@ -186,7 +186,7 @@ impl Packing {
             locations.push((rules.location(from).map(|location| location.name).unwrap_or_default(), lines));
         }
         let zone = ShopZone::named(settings_in(&self.view, &self.shop)?.time_zone.as_deref());
-        let date = format!("{:.10}", zone.local_text(self.shop.wall_ms()));
+        let date = format!("{:.10}", zone.local_text(self.shop.now_ms()));
         Ok(PickingList { date, country: rules.pricing.set().trade.country.clone(), locations, omitted })
     }
 }

@@ -137,7 +137,7 @@ async fn add_event(
     id: DocumentId<Shipment>,
     JsonBody(given): JsonBody<NewTrackingEvent>,
 ) -> ApiResult<Json<TrackingView>> {
-    let report = given.check(earliest_event_ms(&call, id).await?, call.api.shop.wall_ms())?;
+    let report = given.check(earliest_event_ms(&call, id).await?, call.api.shop.now_ms())?;
     show_written(&call, &call.write(track(id.uid(), report)).await?)
 }
 

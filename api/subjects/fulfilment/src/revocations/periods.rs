@@ -32,7 +32,7 @@ impl RevocationPeriods {
         let Some(right) = right else { return Ok(None) };
 
         let zone = ShopZone::named(settings_in(view, &api.shop)?.time_zone.as_deref());
-        let now_ms = api.shop.wall_ms();
+        let now_ms = api.shop.now_ms();
         let holidays = right.ends_on_working_day.then(|| rules.consumer.holidays.as_deref().unwrap_or_default());
         let until = first.and_then(received_ms).map(|from_ms| end_of(&zone, holidays, from_ms, right.days));
         Ok(Some(Self {

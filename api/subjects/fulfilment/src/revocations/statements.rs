@@ -135,7 +135,7 @@ pub async fn from_form(
         weigh_sender(&call, &view, order, &email, &mut statement)?;
     }
 
-    let now_ms = call.api.shop.wall_ms();
+    let now_ms = call.api.shop.now_ms();
     let is_retry = view.latest::<OrderRevocation>(OrderRevocation::of_mailbox(&email))?.is_some_and(|(id, last)| {
         let has_same_words = (&last.name, &last.email, &last.stated_no, &last.items)
             == (&statement.name, &statement.email, &statement.stated_no, &statement.items);
@@ -171,7 +171,7 @@ fn weigh_sender(
         None if is_guessed => statement.refer(RevocationDoubt::Guessed),
         None if statement.needs_confirmation => {
             statement.refer(RevocationDoubt::Unconfirmed);
-            statement.effective_at = Some(Timestamp::clamped(call.api.shop.wall_ms() + DAY_MS));
+            statement.effective_at = Some(Timestamp::clamped(call.api.shop.now_ms() + DAY_MS));
         }
         _ => {}
     }
@@ -280,7 +280,7 @@ pub fn latest_of(
 /// Counts the recent statements of a mailbox about an order, or its unmatched ones. Too many to read exceed
 /// every limit.
 fn recent_count(call: &Call, view: &ReadView, email: &str, order: Option<OrderId>) -> ApiResult<usize> {
-    let since_ms = call.api.shop.wall_ms() - COUNTED_MS;
+    let since_ms = call.api.shop.now_ms() - COUNTED_MS;
     let list = order.map_or_else(|| OrderRevocation::of_mailbox(email), OrderRevocation::of_order);
     let mut count = 0;
     for (earlier, id) in view.document_ids::<OrderRevocation>(list, None, true).enumerate() {

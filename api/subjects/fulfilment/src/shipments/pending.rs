@@ -109,7 +109,7 @@ async fn respond(call: &Call, hours: u16) -> ApiResult<Json<PageView<PendingOrde
     let query = call.query()?;
     let (limit, location, cursor) = (query.limit()?, query.location()?, call.cursor(&query, call.route())?);
     let rows = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
-    let latest_ms = call.api.shop.wall_ms().max(rows.state().log_time_ms) - i64::from(hours) * 3_600_000;
+    let latest_ms = call.api.shop.now_ms().max(rows.state().log_time_ms) - i64::from(hours) * 3_600_000;
     let rules = call.api.shop.rules()?;
     let (orders, mut has_more) = match call.order_in_query()? {
         Some(order) => (Vec::from_iter(rows.order(order)?), false),

@@ -37,7 +37,7 @@ pub async fn export(call: Call) -> ApiResult<Reply> {
         None => ListKey::ALL,
     };
     let masks = call.code_masks()?;
-    let now_ms = call.api.shop.wall_ms();
+    let now_ms = call.api.shop.now_ms();
     let rules = call.api.shop.rules()?;
     download(&call, rows, "coupons", format, move |rows, output| {
         let mut file = TableWriter::begin(output, format, "Coupons", COLUMNS)?;

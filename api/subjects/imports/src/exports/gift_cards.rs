@@ -35,7 +35,7 @@ pub async fn export(call: Call) -> ApiResult<Reply> {
     let format = table_format(&call.query()?)?;
     let rows = call.view(Reading::Many).await?;
     let rules = call.api.shop.rules()?;
-    let now_ms = call.api.shop.wall_ms();
+    let now_ms = call.api.shop.now_ms();
     let caller = call.caller;
     let reader = WatchedClient::new(&call.api, caller.principal);
 

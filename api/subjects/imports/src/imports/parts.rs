@@ -48,7 +48,7 @@ pub fn file_owner(key: u128, hash: &blake3::Hash) -> u128 {
 
 /// Returns the request that stores a part for some time.
 pub fn new_part(api: &ApiState, owner: Uid, number: u64, data: String, kept_ms: i64) -> DocumentRequest {
-    let expires_at = Timestamp::clamped(api.shop.wall_ms() + kept_ms);
+    let expires_at = Timestamp::clamped(api.shop.now_ms() + kept_ms);
     DocumentRequest::create(&ImportPart { owner: owner.to_string(), number, data, expires_at })
 }
 

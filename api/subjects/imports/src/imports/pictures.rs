@@ -146,7 +146,7 @@ fn created(
         }
     }
     // Of an import that takes longer, the first outcomes are deleted. Its products are newer than it.
-    let age_ms = writer.api.shop.wall_ms().saturating_sub(writer.import.time_ms());
+    let age_ms = writer.api.shop.now_ms().saturating_sub(writer.import.time_ms());
     let first = product.variants.first().filter(|_| age_ms > OUTCOMES_KEPT_MS);
     let sku = first.map(|variant| view.sku_by_code(&variant.sku_code)).transpose()?.flatten();
     let owner = sku.map(|sku| view.product_of(sku.id)).transpose()?.flatten();

@@ -257,7 +257,7 @@ fn new_list(
         Err(problem) => return Ok(Err(Box::new(RowIssue::of("INVALID", impossible(&change.code, &problem))))),
     };
     let list = PriceList::parse(&content).map_err(Problem::storage)?;
-    if list.ends_at.is_some_and(|end| end <= Timestamp::clamped(api.shop.wall_ms())) {
+    if list.ends_at.is_some_and(|end| end <= Timestamp::clamped(api.shop.now_ms())) {
         return Ok(Ok(None));
     }
     let active = view.document_ids::<PriceList>(PriceList::ACTIVE, None, false).take(ACTIVE_LISTS_MAX).count();

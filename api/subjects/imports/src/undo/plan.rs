@@ -97,7 +97,7 @@ impl<'a> UndoPlanner<'a> {
     pub fn new(shop: &Shop, view: &'a ReadView, footprint: &'a Footprint, actor: Actor) -> ApiResult<Self> {
         let obstacles = UndoObstacles::new(view, footprint);
         let can_withhold = shop.cluster().journal().feature_level() >= GUARDS_LEVEL;
-        Ok(Self { view, footprint, obstacles, rules: shop.rules()?, actor, now_ms: shop.wall_ms(), can_withhold })
+        Ok(Self { view, footprint, obstacles, rules: shop.rules()?, actor, now_ms: shop.now_ms(), can_withhold })
     }
 
     pub fn plan(&self, key: ObjectKey) -> ApiResult<UndoStep> {

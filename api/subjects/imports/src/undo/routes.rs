@@ -120,7 +120,7 @@ async fn start<T: DocumentBody>(call: Call, _: NoBody) -> ApiResult<Accepted<Doc
     let sent = SentRequest::of_content(&call, &view, &job.document.id.0.to_be_bytes())?;
     drop(view);
     if !sent.is_key_used() {
-        job.check_can_begin(call.api.shop.wall_ms())?;
+        job.check_can_begin(call.api.shop.now_ms())?;
     }
 
     let undo = JobUndo {
@@ -138,7 +138,7 @@ async fn start<T: DocumentBody>(call: Call, _: NoBody) -> ApiResult<Accepted<Doc
 
 async fn preview(call: Call, _: NoBody) -> ApiResult<Json<UndoPreview>> {
     let (view, job) = find_to_undo(&call).await?;
-    job.check_can_begin(call.api.shop.wall_ms())?;
+    job.check_can_begin(call.api.shop.now_ms())?;
     let busy = || Problem::new(Code::Overloaded, "other previews are being made: repeat the request");
     let slot = PREVIEWS.try_take(&call.api).ok_or_else(busy)?;
 

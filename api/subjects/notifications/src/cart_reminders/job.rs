@@ -53,7 +53,7 @@ pub async fn run(api: &ApiState) -> ApiResult<()> {
             if automation.is_about_carts() && automation.is_active() {
                 let position = positions.get(&id).copied().unwrap_or(CartPosition::at(id.time_ms()));
                 let automation = Arc::clone(automation);
-                let sweep = ReminderSweep { api: api.clone(), id, automation, position, now_ms: api.shop.wall_ms() };
+                let sweep = ReminderSweep { api: api.clone(), id, automation, position, now_ms: api.shop.now_ms() };
                 let (sweep, _) = row_steps::run(api, sweep, ReminderSweep::step).await?;
                 positions.insert(id, sweep.position);
             }

@@ -81,7 +81,7 @@ fn replacement(
     message: Notification,
     lineage: u128,
 ) -> ApiResult<Vec<DocumentRequest>> {
-    let now_ms = api.shop.wall_ms();
+    let now_ms = api.shop.now_ms();
     let dropped = |fault, reason| Ok(vec![dropping(api, document.id, Some(fault), reason)]);
     if !message.is_of_lineage(lineage) {
         return dropped(MessageFault::CreatedBeforeRestore, INHERITED);

@@ -170,7 +170,7 @@ async fn follow(api: &ApiState, lineage: u128) -> ApiResult<()> {
     let view = api.shop.read_local()?;
     let mut position = NotifierPosition::read(&view, lineage)?;
     let mut active = channels::enabled(&view)?;
-    let first = position.beginning(&view, &active, lineage, api.shop.wall_ms())?;
+    let first = position.beginning(&view, &active, lineage, api.shop.now_ms())?;
     drop(view);
 
     held::release(api, &active, lineage).await?;
@@ -181,7 +181,7 @@ async fn follow(api: &ApiState, lineage: u128) -> ApiResult<()> {
     let (mut reader, mut skipped) = (FeedReader::new(&api.shop, position.after), 0);
     let mut credits = CreditPeriods::default();
     let progress = ProgressLease(&api.part::<NotifierProgress>().0);
-    while !active.is_empty() || position.mail_until_ms > api.shop.wall_ms() {
+    while !active.is_empty() || position.mail_until_ms > api.shop.now_ms() {
         progress.0.store(reader.after(), Ordering::Relaxed);
         let (view, items) = reader.next(&api.shop, EVENTS_PER_READ).await.map_err(Problem::storage)?;
         let has_other_channels = items.iter().any(is_about::<NotificationChannel>);

@@ -96,7 +96,7 @@ fn check_available(api: &ApiState, view: &ReadView) -> ApiResult<()> {
 
     let mut latest = view.document_ids::<Notification>(Notification::of_scene(Scene::NewsletterConfirm), None, true);
     let oldest = latest.nth(PER_HOUR_MAX - 1).transpose()?;
-    if oldest.is_some_and(|id| api.shop.wall_ms() - id.uid().time_ms() < HOUR_MS) {
+    if oldest.is_some_and(|id| api.shop.now_ms() - id.uid().time_ms() < HOUR_MS) {
         let detail = "too many addresses have signed up in this hour: try again later";
         return Err(Problem::new(Code::RateLimited, detail).after(Duration::from_secs(600)));
     }
@@ -115,7 +115,7 @@ fn mail_for(call: &Call, view: &ReadView, consent: MailConsent) -> ApiResult<Opt
         language: Some(language),
         detail: Some(format!("{}\n{wording}", sender_of(call))),
         code: Some(code),
-        ..Notification::new(Scene::NewsletterConfirm, Medium::Email, lineage, api.shop.wall_ms())
+        ..Notification::new(Scene::NewsletterConfirm, Medium::Email, lineage, api.shop.now_ms())
     }))
 }
 
@@ -129,7 +129,7 @@ fn free_code(api: &ApiState, view: &ReadView, consent: &MailConsent) -> ApiResul
     for number in 0..UNANSWERED_MAX {
         let code = Uid::hash_of(&api.tokens.mark(&name, number)).to_string();
         match view.document_by_code::<Notification>(&code)? {
-            Some(sent) if api.shop.wall_ms() - sent.created_ms < DAY_MS => return Ok(None),
+            Some(sent) if api.shop.now_ms() - sent.created_ms < DAY_MS => return Ok(None),
             Some(_) => {}
             None => free = Some(code),
         }
@@ -180,7 +180,7 @@ async fn confirm(mut call: Call, sent: Later<SentBody<SubscriptionConfirmation>>
     let proof = ConsentProof {
         requested_at: mail.send_at,
         requested_from: requested_from.to_owned(),
-        confirmed_at: Timestamp::clamped(call.api.shop.wall_ms()),
+        confirmed_at: Timestamp::clamped(call.api.shop.now_ms()),
         confirmed_from: sender_of(&call),
         wording: wording.trim().to_owned(),
     };

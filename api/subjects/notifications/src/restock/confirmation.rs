@@ -26,7 +26,7 @@ pub(super) fn mail_for(
     known: &[(Uid, RestockRequest)],
 ) -> ApiResult<Option<Notification>> {
     let Some(lineage) = api.lineage() else { return Ok(None) };
-    let now_ms = api.shop.wall_ms();
+    let now_ms = api.shop.now_ms();
     let confirmed =
         known.iter().find(|(_, one)| matches!(one.status, RestockStatus::Waiting | RestockStatus::Notified));
     let last_confirmed = confirmed.map_or(0, |(id, _)| id.0);
@@ -59,5 +59,5 @@ pub fn variables(api: &ApiState, message: &Notification, language: ShopLanguage)
 pub(super) fn mailbox_in(api: &ApiState, token: &str) -> Option<Uid> {
     let bytes = api.tokens.open(TOKEN_PURPOSE, token).filter(|bytes| bytes.len() == TOKEN_BYTES)?;
     let expires_ms = i64::try_from(number::<8>(&bytes, 16)).ok()?;
-    (api.shop.wall_ms() < expires_ms).then(|| Uid(number::<16>(&bytes, 0)))
+    (api.shop.now_ms() < expires_ms).then(|| Uid(number::<16>(&bytes, 0)))
 }

@@ -175,7 +175,7 @@ async fn request(mut call: Call, sent: Later<SentBody<NewRestockRequest>>) -> Ap
         email,
         language: accepted_language(&call)?.unwrap_or(api.shop.rules()?.languages.own),
         status: if needs_confirmation { RestockStatus::Unconfirmed } else { RestockStatus::Waiting },
-        expires_at: Timestamp::clamped(api.shop.wall_ms() + lifetime_ms),
+        expires_at: Timestamp::clamped(api.shop.now_ms() + lifetime_ms),
         ended_at: None,
         token_hash,
         // The feed shows codes, so they must not reveal an address.
@@ -207,7 +207,7 @@ async fn confirm(mut call: Call, sent: Later<SentBody<RestockConfirmation>>) -> 
 
     known.retain(|(_, request)| request.status == RestockStatus::Unconfirmed);
     if !known.is_empty() {
-        let action = RestockAction::Confirm { at: Timestamp::clamped(call.api.shop.wall_ms()) };
+        let action = RestockAction::Confirm { at: Timestamp::clamped(call.api.shop.now_ms()) };
         let command = Command::Documents(known.iter().map(|(id, _)| action.on(*id, None)).collect());
         call.write_once(command).await?;
     }
@@ -226,7 +226,7 @@ pub(super) async fn withdraw_all(call: &Call, list: ListKey) -> ApiResult<Accept
     let mut open = requests_in(&read(&call.api, Consistency::Linearizable, None).await?, list)?;
     open.retain(|(_, request)| request.status != RestockStatus::Withdrawn);
     if !open.is_empty() {
-        let action = RestockAction::Withdraw { at: Timestamp::clamped(call.api.shop.wall_ms()) };
+        let action = RestockAction::Withdraw { at: Timestamp::clamped(call.api.shop.now_ms()) };
         let command = Command::Documents(open.iter().map(|(id, _)| action.on(*id, None)).collect());
         call.write_once(command).await?;
     }

@@ -24,7 +24,7 @@ pub fn orderable_units(api: &ApiState, view: &ReadView, id: SkuId) -> ApiResult<
     let product = product.filter(|product| product.status == ProductStatus::Active && is_selling);
     let (Some(product), Some(sku)) = (product, view.sku(id)?) else { return Ok(None) };
     let Some(variant) = product.variants.iter().find(|variant| variant.sku_id == id) else { return Ok(None) };
-    let pricing = GuestPricing::new(rules, view, api.shop.wall_ms())?;
+    let pricing = GuestPricing::new(rules, view, api.shop.now_ms())?;
     let offer = pricing.offer(view, &ListedVariant::new(variant, &sku), &pricing.categories(view, &product)?)?;
     Ok(offer.is_for_sale.then_some(offer.units))
 }

@@ -154,7 +154,7 @@ async fn open(mut call: Call, sent: Later<OptionalSentBody<NewCart>>) -> ApiResu
         None => None,
     };
     let invite_code = invite_code.as_deref();
-    let mut empty = Cart::new(account, Timestamp::clamped(call.api.shop.wall_ms()));
+    let mut empty = Cart::new(account, Timestamp::clamped(call.api.shop.now_ms()));
     let Some(account) = account else { return create(&call, empty, invite_code, contents).await };
     call.check_account(account)?;
     if is_separate {
@@ -191,7 +191,7 @@ async fn open_cart_of(call: &Call, account: AccountId, invite_code: Option<&str>
         call.count_write()?;
         count_size(call, &stored.cart)?;
         let action = CartAction::Choose(vec![CartChoice::InviteCode(invite_code.map(str::to_owned))]);
-        let written = call.write_once(command(stored.id, action, call.api.shop.wall_ms())).await?;
+        let written = call.write_once(command(stored.id, action, call.api.shop.now_ms())).await?;
         return show_written(call, view, &written).await.map(Some);
     }
     show_read(call, view, stored).await.map(Some)
@@ -204,7 +204,7 @@ async fn create(
     contents: CartContents,
 ) -> ApiResult<CartReply<201>> {
     call.count_write()?;
-    let now = Timestamp::clamped(call.api.shop.wall_ms());
+    let now = Timestamp::clamped(call.api.shop.now_ms());
     let (mut cart, prices) = contents.fill(call, empty).await?;
     cart.invite_code = invite_code.map(str::to_owned);
     count_size(call, &cart)?;
@@ -259,7 +259,7 @@ async fn patch(call: Call, JsonBody(mut given): JsonBody<CartPatch>) -> ApiResul
     }
     count_size(&call, &cart)?;
 
-    let write = |key, choices| call.write_under(key, command(id, CartAction::Choose(choices), call.api.shop.wall_ms()));
+    let write = |key, choices| call.write_under(key, command(id, CartAction::Choose(choices), call.api.shop.now_ms()));
     if !wants_cheapest {
         let written = write(key_of(&call, id, CartAction::Choose(requested))?, choices).await?;
         let view = if is_latest { view } else { view_after(&call, &written).await? };
@@ -305,7 +305,7 @@ async fn replace_line(
     let key = sent.key;
     let write = |new| {
         let action = CartAction::ReplaceLine { old_id: old_id.map(str::to_owned), new };
-        call.write_under(key, command(id, action, call.api.shop.wall_ms()))
+        call.write_under(key, command(id, action, call.api.shop.now_ms()))
     };
     // The leader answers a retry with its stored outcome, and rejects any change of a closed cart.
     if quantity == 0 || sent.is_key_used() || cart.status != CartStatus::Open {
@@ -364,7 +364,7 @@ async fn set_line(call: &Call, quantity: u32, fields: Option<GivenValues>) -> Ap
         cart.set_line(CartLine::new(sku_id, quantity, sku.terms.price.into()));
         count_size(call, &cart)?;
 
-        let request = BuyerRequest::SetCartLine { cart: id, sku_id, quantity, now_ms: call.api.shop.wall_ms() };
+        let request = BuyerRequest::SetCartLine { cart: id, sku_id, quantity, now_ms: call.api.shop.now_ms() };
         let written = call.write_under(key_of(call, id, action(None))?, Command::Buyer(request)).await?;
         return show_written(call, view_after(call, &written).await?, &written).await;
     }
@@ -372,7 +372,7 @@ async fn set_line(call: &Call, quantity: u32, fields: Option<GivenValues>) -> Ap
     let (StoredCart { id, mut cart, .. }, view) = StoredCart::latest(call).await?;
     let sku = find_sku(&view, sku_id)?;
     let key = key_of(call, id, action(None))?;
-    let write = |price| call.write_under(key, command(id, action(price), call.api.shop.wall_ms()));
+    let write = |price| call.write_under(key, command(id, action(price), call.api.shop.now_ms()));
     if quantity == 0 || !is_for_sale(call, &view, &sku)? {
         count_size(call, &cart)?;
         return show_written(call, view, &write(None).await?).await;
@@ -434,7 +434,7 @@ async fn restore(call: Call, JsonBody(CartRestoration { token }): JsonBody<CartR
     count_size(&call, &cart)?;
     count_size(&call, &abandoned)?;
 
-    let now = Timestamp::clamped(call.api.shop.wall_ms());
+    let now = Timestamp::clamped(call.api.shop.now_ms());
     if reminder.restored_at.is_none() {
         call.write_once(DocumentRequest::patch::<CartReminder>(reminder_id, &json!({"restored_at": now}))).await?;
     }

@@ -86,7 +86,7 @@ async fn read(call: Call) -> ApiResult<Json<RefusedCarts>> {
 
 fn refused_carts(api: &ApiState, view: &ReadView) -> ApiResult<Vec<RefusedCart>> {
     let rules = api.shop.rules()?;
-    let now_ms = api.shop.wall_ms();
+    let now_ms = api.shop.now_ms();
     let options = QuoteOptions { now_ms, simulation: None, for_visitor: true };
 
     // Most buyers have nothing in a wallet.

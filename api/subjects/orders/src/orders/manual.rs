@@ -212,7 +212,7 @@ async fn quote(call: Call, sent: SentBody<NewManualOrder<'static>>) -> ApiResult
     let (purchase, terms, _) = read(&call, &bytes)?;
     call.check_guesses(&purchase.coupon_codes).await?;
     let taxed_by = taxed_by(&call, billing).await;
-    let options = QuoteOptions { now_ms: call.api.shop.wall_ms(), simulation: None, for_visitor: false };
+    let options = QuoteOptions { now_ms: call.api.shop.now_ms(), simulation: None, for_visitor: false };
     let purchase = Purchase { manual: Some(terms), taxed_by, ..purchase };
     call.fetch_rates(&purchase, false).await;
     let view = call.view(Reading::One).await?;
@@ -246,7 +246,7 @@ fn url_for_staff(call: &Call, view: &ReadView, order: &Order) -> ApiResult<Optio
     let id = order.id;
     let rights = approval_rules(call, view)?;
     let token = if rights.needs_second_person() || (order.has_gift_cards() && !call.may_pass_gift_codes()) {
-        (order.manual_terms().is_some() && pay_token_is_valid(id, call.api.shop.wall_ms()))
+        (order.manual_terms().is_some() && pay_token_is_valid(id, call.api.shop.now_ms()))
             .then(|| call.api.tokens.payers.token(id.0))
     } else {
         // The order may still be refunded to a card.

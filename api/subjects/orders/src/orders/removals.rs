@@ -91,7 +91,7 @@ async fn preview(call: &Call, id: OrderId, removal: Box<Removal>) -> ApiResult<J
         Err(OrderRefusal::Coded(refusal)) => return Err(Box::new(Problem::from(&refusal))),
         Err(other) => return Err(Problem::storage(format!("a removal was refused with {other:?}"))),
     };
-    let at = At { time_ms: call.api.shop.wall_ms(), index: view.index() };
+    let at = At { time_ms: call.api.shop.now_ms(), index: view.index() };
     events.iter().try_for_each(|event| order.advance(event, at)).map_err(Problem::storage)?;
     let body = OrderView::for_buyer(&order, &call.language).numbered(&call.api.shop).seen_by(&order, call.caller);
     Ok(Json::new(&body).read(&view))

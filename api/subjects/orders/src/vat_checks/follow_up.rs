@@ -135,7 +135,7 @@ fn is_suspended(api: &ApiState, id: OrderId) -> ApiResult<bool> {
     let view = api.shop.read_local()?;
     let Some(order) = view.order(id)? else { return Ok(false) };
     if order.status().is_cancelled() {
-        return Ok(order.before_expiry().is_some() && api.shop.wall_ms() - order.expire_ms <= REVIVAL_MS_MAX);
+        return Ok(order.before_expiry().is_some() && api.shop.now_ms() - order.expire_ms <= REVIVAL_MS_MAX);
     }
 
     Ok(view.seller_lacks_vat_id()?)
@@ -165,7 +165,7 @@ async fn next_step(
     // Each pause is as long as all earlier ones together.
     let pause_ms = (document.updated_ms - document.created_ms).clamp(1_000, HOUR_MS);
     let hangs_until_ms = hanging.get(&id.country).copied().unwrap_or(0);
-    let is_due = api.shop.wall_ms() >= hangs_until_ms.max(check.asked_at.ms() + pause_ms);
+    let is_due = api.shop.now_ms() >= hangs_until_ms.max(check.asked_at.ms() + pause_ms);
     let lacks_answer = check.follow_up == Some(VatFollowUp::Retry) || found.result.is_none();
     if !is_due || !lacks_answer {
         return Ok(None);
@@ -174,7 +174,7 @@ async fn next_step(
     let started = Instant::now();
     let (answer, _) = id.ask(api, TIMEOUT).await;
     if started.elapsed() >= TIMEOUT {
-        hanging.insert(id.country.clone(), api.shop.wall_ms() + HANGING_MS);
+        hanging.insert(id.country.clone(), api.shop.now_ms() + HANGING_MS);
     }
     Ok(found.record(api, answer))
 }

@@ -88,7 +88,7 @@ pub async fn start_ended_days(api: &ApiState) -> ApiResult<()> {
 /// Returns the days without a reconciliation, oldest first: all of active accounts and apps, and those on which
 /// the mock or a disabled one has moved money.
 fn ended_days(api: &ApiState) -> ApiResult<Vec<ReconciledPeriod>> {
-    let (view, now_ms) = (api.shop.read_local()?, api.shop.wall_ms());
+    let (view, now_ms) = (api.shop.read_local()?, api.shop.now_ms());
     let mut accounts = vec![(ProviderDays::new(api, &view, PaymentMethod::Mock, None)?, None)];
     for id in view.document_ids::<ProviderAccount>(ListKey::ALL, None, true).take(ACCOUNTS_MAX) {
         let id = id?;
@@ -139,7 +139,7 @@ async fn compare_next(api: &ApiState, provider: PaymentMethod) -> ApiResult<()> 
         return Ok(());
     }
     let error = problem.map(|problem| problem.detail.chars().take(TEXT_CHARS_MAX).collect());
-    let postpone = ReconciliationAction::Postpone { error, now_ms: api.shop.wall_ms() };
+    let postpone = ReconciliationAction::Postpone { error, now_ms: api.shop.now_ms() };
     let request = DocumentRequest::perform::<Reconciliation>(id, &postpone).if_version(if_version);
     submit(api, Command::Document(request)).await
 }
@@ -147,7 +147,7 @@ async fn compare_next(api: &ApiState, provider: PaymentMethod) -> ApiResult<()> 
 fn next_due(api: &ApiState, provider: PaymentMethod) -> ApiResult<Option<(Document, Reconciliation)>> {
     let view = api.shop.read_local()?;
     // A new reconciliation is due at its log time, which may be ahead of this node's clock.
-    let now_ms = api.shop.wall_ms().max(view.state().log_time_ms);
+    let now_ms = api.shop.now_ms().max(view.state().log_time_ms);
     let [from, to] = [0, now_ms + 1].map(|ms| Reconciliation::scheduled_key(provider, ms));
     let id = view.document_ids_between::<Reconciliation>(from, to).next();
     id.map(|id| backlog::read(&view, id?)).transpose()

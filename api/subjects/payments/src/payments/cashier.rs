@@ -39,7 +39,7 @@ pub async fn open(call: Call) -> ApiResult<Reply> {
     };
 
     let return_url = payment.return_url.as_deref().unwrap_or("/");
-    if call.api.shop.wall_ms() >= payment.action_expires_ms(id.time_ms()) {
+    if call.api.shop.now_ms() >= payment.action_expires_ms(id.time_ms()) {
         return Ok(forward(return_url));
     }
 

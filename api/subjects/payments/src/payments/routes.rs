@@ -191,7 +191,7 @@ async fn query(mut call: Call, body: Later<NoBody>) -> ApiResult<Json<AttemptVie
     if call.caller.account.is_some() {
         let view = call.view(Reading::One).await?;
         let stored = own_payment(&call, &view)?;
-        if !buyer_may_query(&stored, call.api.shop.wall_ms()) {
+        if !buyer_may_query(&stored, call.api.shop.now_ms()) {
             return Ok(show(&call, stored).read(&view));
         }
     }

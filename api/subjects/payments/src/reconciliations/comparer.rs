@@ -34,7 +34,7 @@ pub struct Comparer {
 impl Comparer {
     pub fn new(api: &ApiState, period: ReconciledPeriod) -> Self {
         // The books have log time, which may be ahead of this node's clock.
-        let now_ms = api.shop.wall_ms().max(api.shop.cluster().journal().log_time_ms());
+        let now_ms = api.shop.now_ms().max(api.shop.cluster().journal().log_time_ms());
         Self { api: api.clone(), now: Timestamp::from_ms(now_ms).unwrap_or(period.from), period }
     }
 

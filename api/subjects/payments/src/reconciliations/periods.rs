@@ -98,7 +98,7 @@ impl NewReconciliation {
             invalid("/provider", ErrorText::new("provider must be {choices}").with("choices", PROVIDERS))
         })?;
         let (days, now_ms) =
-            (ProviderDays::new(api, view, provider, self.account(view, provider)?)?, api.shop.wall_ms());
+            (ProviderDays::new(api, view, provider, self.account(view, provider)?)?, api.shop.now_ms());
         match (&self.date, &self.window) {
             (Some(date), None) => days.named(date, now_ms).ok_or_else(|| {
                 invalid(

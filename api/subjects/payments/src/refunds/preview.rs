@@ -57,13 +57,13 @@ pub async fn respond(call: &Call, request: &NewRefund) -> ApiResult<Created<Refu
     let mut refund = Refund::requested(request, &order, &planned, buyer.as_ref()).map_err(refused)?;
     refund.coupons_returned = view.coupons_returned_by(&order, &planned)?;
     let limit = view.limit_after_coupons(&approval, &order, &planned, request.to)?;
-    let exceeds_day = match approval.refund_use(refund.amount, call.api.shop.wall_ms()) {
+    let exceeds_day = match approval.refund_use(refund.amount, call.api.shop.now_ms()) {
         Some(allowance) => view.quota_used(allowance.quota)? + allowance.amount > allowance.limit,
         None => false,
     };
     if !exceeds_day && !order.needs_approval(&planned, limit) {
         view.agent_shortage(&order, &planned.units)?.map_or(Ok(()), Err).map_err(refused)?;
-        refund.grant(refund.coupons_returned.clone(), call.api.shop.wall_ms());
+        refund.grant(refund.coupons_returned.clone(), call.api.shop.now_ms());
     }
     refund.scope = None;
     for payout in &mut refund.payouts {

@@ -103,7 +103,7 @@ fn details(call: &Call, view: &ReadView, document: &Document) -> ApiResult<GiftC
     stored.card.email = stored.card.email.map(|email| call.caller.shown_email(email));
 
     Ok(GiftCardDetails {
-        obstacle: view.gift_card_obstacle(&stored, &shop.rules()?.checkout, shop.wall_ms())?,
+        obstacle: view.gift_card_obstacle(&stored, &shop.rules()?.checkout, shop.now_ms())?,
         balance: stored.balance.into(),
         card: DocumentView::with(stored.card, document, document.index),
         movements: None,

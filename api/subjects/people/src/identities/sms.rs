@@ -94,13 +94,13 @@ fn number_mark(call: &Call, phone: &str) -> u128 {
 
 /// Returns the cookie with which a browser gets the reserved codes of a number that it has proved.
 pub fn known_browser_cookie(call: &Call, phone: &str) -> String {
-    let token = call.api.tokens.browser_text(number_mark(call, phone), 0, call.api.shop.wall_s() + KNOWN_FOR_S);
+    let token = call.api.tokens.browser_text(number_mark(call, phone), 0, call.api.shop.now_s() + KNOWN_FOR_S);
     named_cookie(call, BROWSER_COOKIE, &token, KNOWN_FOR_S.cast_signed())
 }
 
 fn is_known_browser(call: &Call, phone: &str) -> bool {
     let token = cookie_value(call, BROWSER_COOKIE.0);
-    token.and_then(|token| call.api.tokens.browser(token, number_mark(call, phone), call.api.shop.wall_s())).is_some()
+    token.and_then(|token| call.api.tokens.browser(token, number_mark(call, phone), call.api.shop.now_s())).is_some()
 }
 
 /// The hash differs for each number, so it links no two people.
@@ -113,7 +113,7 @@ fn network_hash(call: &Call, phone: &str) -> u32 {
 pub async fn send_code(call: &Call, typed: &str) -> ApiResult<String> {
     let (api, view) = (&call.api, read(&call.api, Consistency::Linearizable, None).await?);
     let (phone, settings) = (checked_number(api, &view, typed)?, sign_in_settings(&view)?);
-    let (now_ms, previous) = (api.shop.wall_ms(), challenge_of(api, &view, &phone)?);
+    let (now_ms, previous) = (api.shop.now_ms(), challenge_of(api, &view, &phone)?);
     let of_number = |wait_ms| too_many("number", "this number has just been sent a code: use it, or wait", wait_ms);
 
     let latest = previous.as_ref().map(|(_, challenge)| challenge);
@@ -167,7 +167,7 @@ pub async fn send_code(call: &Call, typed: &str) -> ApiResult<String> {
 /// requests that arrive together.
 pub async fn prove_phone(call: &Call, typed: &str, code: &str, token: Option<&str>) -> ApiResult<ProvenIdentity> {
     let view = read(&call.api, Consistency::Linearizable, None).await?;
-    let (phone, now_ms) = (checked_number(&call.api, &view, typed)?, call.api.shop.wall_ms());
+    let (phone, now_ms) = (checked_number(&call.api, &view, typed)?, call.api.shop.now_ms());
     let found = challenge_of(&call.api, &view, &phone)?;
     drop(view);
     let (document, challenge) = found.ok_or_else(invalid_code)?;

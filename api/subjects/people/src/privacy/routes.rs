@@ -158,7 +158,7 @@ async fn erase(call: &Call, id: AccountId) -> ApiResult<Accepted<DocumentView<Er
         ensure_customer(call, id).await?;
     }
     let view = read(&call.api, Consistency::Linearizable, None).await?;
-    let action = CustomerAction::Erase { at: Timestamp::clamped(call.api.shop.wall_ms()) };
+    let action = CustomerAction::Erase { at: Timestamp::clamped(call.api.shop.now_ms()) };
     let mut requests = Vec::new();
     for (customer_id, last_order_at) in own_accounts(&view, id, !call.caller.is_buyer())? {
         let erasure = Erasure::new(customer_id, last_order_at, call.requester().actor.to_string());

@@ -106,7 +106,7 @@ pub async fn confirm_member(call: &Call, given: StaffConfirmation) -> ApiResult<
         use_code(call, id, &given.code.ok_or_else(|| missing("/code"))?).await?;
     } else if let Some(password) = given.current_password {
         check_current_password(call, id, &member.content, password).await?;
-    } else if call.api.shop.wall_ms() - began_ms > RECENT_MS {
+    } else if call.api.shop.now_ms() - began_ms > RECENT_MS {
         return Err(missing("/current_password"));
     }
     Ok(member)

@@ -129,7 +129,7 @@ async fn rehearse(call: Call, Valid(given): OptionalValid<NewRehearsal>) -> ApiR
     let request = RehearsalRequest { flash_sale_id, buyers, at_once, seconds, units };
     let mut all = ask_all(&call.api, &RehearsalQuery::List).await;
     if !all.iter().any(|one| one.id == id || one.is_running()) {
-        let created_at = Timestamp::clamped(call.api.shop.wall_ms());
+        let created_at = Timestamp::clamped(call.api.shop.now_ms());
         if sale.ends_at.is_some_and(|end| end <= created_at) {
             return Err(Problem::new(Code::InvalidTransition, "the flash sale has ended: give it a later end first"));
         }

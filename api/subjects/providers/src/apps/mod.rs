@@ -196,7 +196,7 @@ async fn change(
 async fn rotate(call: Call, id: DocumentId<App>, _: NoBody) -> ApiResult<Json<AppWithSecret>> {
     let rotation = AppRotation {
         sealed_secret: new_sealed_secret(&call, &id.to_string())?,
-        previous_expires_at: Timestamp::clamped(call.api.shop.wall_ms() + ROTATION_MS),
+        previous_expires_at: Timestamp::clamped(call.api.shop.now_ms() + ROTATION_MS),
     };
 
     // The action contains the time, so a retry is recognised by the app alone.

@@ -236,7 +236,7 @@ impl StepReader<'_> {
     fn add_young_carts(&self, edges: &[i64], sums: &mut RangeSums) -> ApiResult<()> {
         let reading = self.reading;
         // Carts also age while the log has no new entries.
-        let wall_ms = self.api.shop.wall_ms().saturating_sub_unsigned(reading.progress.lag_ms);
+        let wall_ms = self.api.shop.now_ms().saturating_sub_unsigned(reading.progress.lag_ms);
         let now_ms = if self.is_past { reading.as_of_ms } else { reading.as_of_ms.max(wall_ms) };
         let (first_ms, end_ms) = ((now_ms - DAY_MS).max(sums.totals.from_ms), reading.as_of_ms + 1);
         let (mut young, mut all) = (vec![BTreeMap::<FactKind, i64>::new(); sums.periods.len()], BTreeMap::new());

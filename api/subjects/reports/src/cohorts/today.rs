@@ -116,7 +116,7 @@ pub fn today_schema(generator: &mut SchemaGenerator) -> Schema {
 }
 
 fn sum_today(api: &ApiState, reading: &FactReading) -> ApiResult<Value> {
-    let now_ms = api.shop.wall_ms();
+    let now_ms = api.shop.now_ms();
     let edges @ [from_ms, to_ms] = [0, 1].map(|days| reading.zone.day_start(now_ms, days));
     let known = &api.part::<KnownDay>().0;
     let mut day = known.lock().clone();

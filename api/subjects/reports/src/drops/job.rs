@@ -51,7 +51,7 @@ pub fn start(api: &ApiState) {
 
 async fn run(api: &ApiState) -> ApiResult<()> {
     loop {
-        let left_ms = QUARTER_MS - api.shop.wall_ms().rem_euclid(QUARTER_MS) + SETTLING_MS;
+        let left_ms = QUARTER_MS - api.shop.now_ms().rem_euclid(QUARTER_MS) + SETTLING_MS;
         sleep(Duration::from_millis(left_ms.unsigned_abs())).await;
         check_drops(api).await?;
     }
@@ -62,7 +62,7 @@ async fn run(api: &ApiState) -> ApiResult<()> {
 /// # Errors
 /// The facts or the rows cannot be read, or a write has failed. The next check repeats it.
 pub async fn check_drops(api: &ApiState) -> ApiResult<()> {
-    let (rows, now_ms) = (api.shop.read_local()?, api.shop.wall_ms());
+    let (rows, now_ms) = (api.shop.read_local()?, api.shop.now_ms());
     let end_ms = now_ms - now_ms.rem_euclid(QUARTER_MS);
     // Without an earlier week there is nothing to compare. This also keeps threads out of the simulation.
     let first = rows.orders(OrderFilter::default(), None, false, 1)?.0.items.pop();

@@ -108,7 +108,7 @@ async fn follow(api: &ApiState, is_reported: bool) -> ReportExportAction {
                     let error = error.message.as_str();
                     tracing::warn!(error, "cannot upload the files of the reports; trying again");
                 }
-                let now_ms = api.shop.wall_ms();
+                let now_ms = api.shop.now_ms();
                 let pause = with_run(api, |run| run.health.fail(error, now_ms));
                 if !is_reported && let Some(since) = with_run(api, |run| run.health.failing_since(now_ms)) {
                     return ReportExportAction::Fail { since };
@@ -180,7 +180,7 @@ pub async fn upload_facts(api: &ApiState, until_ms: i64) -> Result<bool, UploadF
         let Some((hour_ms, indexes)) = next else {
             // The catalogue is last, so that its failure delays no facts.
             folder.upload_catalogue(until_ms.div_euclid(DAY_MS)).await?;
-            with_run(api, |run| run.succeeded_ms = Some(api.shop.wall_ms()));
+            with_run(api, |run| run.succeeded_ms = Some(api.shop.now_ms()));
             return Ok(true);
         };
         after = *indexes.end();
@@ -225,7 +225,7 @@ impl UploadFolder<'_> {
         self.writer.put(&format!("{}/{name}.parquet", self.lineage), bytes).await.map_err(UploadFailure)?;
         with_run(self.api, |run| {
             run.uploaded_files += 1;
-            run.last_upload_at = Some(Timestamp::clamped(self.api.shop.wall_ms()));
+            run.last_upload_at = Some(Timestamp::clamped(self.api.shop.now_ms()));
         });
         Ok(())
     }

@@ -301,7 +301,7 @@ async fn report(call: Call) -> ApiResult<Json<ForecastReport>> {
             "as_of is before the shop's first change, so there is nothing to forecast from: choose a later one";
         return Err(Problem::invalid(FieldError::parameter("as_of", "OUT_OF_RANGE", message)));
     }
-    let now_ms = requested.map_or_else(|| call.api.shop.wall_ms(), |at| at.time_ms);
+    let now_ms = requested.map_or_else(|| call.api.shop.now_ms(), |at| at.time_ms);
     let stand_in = if call.may(Permission::CatalogRead) { None } else { goods.unpublished_id(&rows)? };
     let calculate = move |reading: &FactReading| -> ApiResult<_> {
         let (name, skus) = find_goods(reading, &rules, goods)?;

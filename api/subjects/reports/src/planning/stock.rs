@@ -461,7 +461,7 @@ async fn report(call: Call) -> ApiResult<Json<StockReport>> {
     let grouping =
         query.read_choice("dim", &StockGrouping::ALL, StockGrouping::name)?.unwrap_or(StockGrouping::Category);
     let (goods, location, (from_ms, to_ms)) = (WantedGoods::read(&query)?, query.location()?, range.bounds());
-    let now_ms = as_of::requested(&call, &rows)?.map_or_else(|| call.api.shop.wall_ms(), |at| at.time_ms);
+    let now_ms = as_of::requested(&call, &rows)?.map_or_else(|| call.api.shop.now_ms(), |at| at.time_ms);
     let (rules, as_of) = (call.api.shop.rules()?, range.as_of);
     // Every key that reads orders also reads reports, such as that of a carrier.
     let shows_costs = call.may(Permission::StockRead) || call.may(Permission::PaymentsRead);

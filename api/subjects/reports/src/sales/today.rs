@@ -205,7 +205,7 @@ pub async fn read<R: Send + 'static>(
 ) -> ApiResult<(SalesTodayView, R)> {
     let (reading, api) = (FactReading::open(call, rows, None, PATIENCE).await?, call.api.clone());
     let sum = move |reading: &FactReading| -> ApiResult<(SalesTodayView, R)> {
-        Ok((sum_today(reading, api.part::<OpenQuarter>(), api.shop.wall_ms().max(reading.as_of_ms))?, more(reading)?))
+        Ok((sum_today(reading, api.part::<OpenQuarter>(), api.shop.now_ms().max(reading.as_of_ms))?, more(reading)?))
     };
     Ok(reading.run(SLOT.take(&call.api).await, sum).await?.0)
 }

@@ -81,7 +81,7 @@ async fn run(api: &ApiState) -> ApiResult<()> {
 pub async fn check_tax_threshold(api: &ApiState) -> ApiResult<()> {
     let rules = api.shop.rules()?;
     let mut is_exceeded = false;
-    if limit_at(rules.pricing.set(), api.shop.wall_ms()).is_some() {
+    if limit_at(rules.pricing.set(), api.shop.now_ms()).is_some() {
         let Some(progress) = fact_store(api).progress() else { return Ok(()) };
         let permit = CALCULATIONS.take(api).await;
         let reading = FactReading::of_shop(api, api.shop.read_local()?, progress)?;

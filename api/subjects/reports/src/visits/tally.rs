@@ -77,7 +77,7 @@ impl Part for VisitTally {
 
 pub fn count_visit(api: &ApiState, visitor: &[u8; 32]) {
     let tally = api.part::<VisitTally>();
-    let now_ms = api.shop.wall_ms();
+    let now_ms = api.shop.now_ms();
     let start_ms = now_ms - now_ms.rem_euclid(QUARTER_MS);
     let mut quarters = tally.quarters.lock();
     let at = quarters.iter().rposition(|one| one.is_open && one.start_ms == start_ms).unwrap_or_else(|| {
@@ -118,7 +118,7 @@ async fn write_until_stopped(api: ApiState) {
 /// Closes the quarters that have ended, and returns those without a document.
 fn finished_quarters(api: &ApiState, is_stopping: bool) -> Vec<CountedQuarter> {
     let rows = api.shop.read_local().ok();
-    let now_ms = api.shop.wall_ms();
+    let now_ms = api.shop.now_ms();
     let is_written = |id: Uid| rows.as_ref().is_some_and(|rows| matches!(rows.content::<VisitCount>(id), Ok(Some(_))));
     let mut quarters = api.part::<VisitTally>().quarters.lock();
     quarters.retain(|one| now_ms - one.start_ms < UNWRITTEN_MS_MAX && (one.is_open || !is_written(one.id)));

@@ -142,7 +142,7 @@ async fn list(call: Call) -> ApiResult<Json<PageView<TransferView>>> {
         let transfer: Transfer = document.read()?;
         let is_selected = document.keys.contains(&of_location)
             && (statuses.is_empty() || statuses.contains(&transfer.status))
-            && (!only_overdue || transfer.is_overdue(call.api.shop.wall_ms()))
+            && (!only_overdue || transfer.is_overdue(call.api.shop.now_ms()))
             && sku.is_none_or(|sku| transfer.lines.iter().any(|line| line.sku_id == sku));
         Ok(is_selected.then(|| TransferView::new(transfer, document)))
     })

@@ -39,7 +39,7 @@ impl Outlet for SinkBoard {
 
     fn note_failure(&self, api: &ApiState, id: Uid, problem: &Problem) {
         if let Some(run) = self.runs.lock().get_mut(&id) {
-            run.health.note_error(OutletFault::Internal.error(problem.detail.to_string()), api.shop.wall_ms());
+            run.health.note_error(OutletFault::Internal.error(problem.detail.to_string()), api.shop.now_ms());
         }
     }
 

@@ -134,7 +134,7 @@ impl SinkProgress {
             state,
             delivered_index: after,
             lag_entries: waiting.map_or(0, |(index, _)| (view.index() + 1).saturating_sub(index)),
-            lag_ms: waiting.map_or(0, |(_, time_ms)| (api.shop.wall_ms() - time_ms).max(0).unsigned_abs()),
+            lag_ms: waiting.map_or(0, |(_, time_ms)| (api.shop.now_ms() - time_ms).max(0).unsigned_abs()),
             sent_events: run.sent_events,
             shortened_events: run.shortened_events,
             last_sent_at: run.last_sent_at,

@@ -71,7 +71,7 @@ impl SinkWorker {
             }
             let (after, begun) = (self.with_run(|run| run.after), Instant::now());
             let mut batch = if sink.announces_restore {
-                SinkBatch::announcement(&wanted, after, api.shop.wall_ms())
+                SinkBatch::announcement(&wanted, after, api.shop.now_ms())
             } else {
                 SinkBatch::read(api, &wanted, after, batch_bytes_max(sink)).await?
             };
@@ -118,7 +118,7 @@ impl SinkWorker {
                 Ok(secret) => self.attempt(connection, sink, &secret, batch).await,
                 Err(fault) => return Ok(Some(SinkAction::Disable(fault))),
             };
-            let now_ms = api.shop.wall_ms();
+            let now_ms = api.shop.now_ms();
             let Err(error) = result else {
                 self.note_delivery(sink, batch, now_ms);
                 return Ok(None);
