@@ -44,11 +44,13 @@ pub struct Archiver {
     data_dir: PathBuf,
     /// Whether the last round has stored pictures and left others.
     pub has_more: bool,
+    /// The lease in the head of another lineage, and the moment since which it is unchanged.
+    watched: Option<(i64, Instant)>,
 }
 
 impl Archiver {
     pub fn new(interval_ms: u64, data_dir: PathBuf) -> Self {
-        Self { interval_ms: interval_ms.cast_signed(), data_dir, has_more: false }
+        Self { interval_ms: interval_ms.cast_signed(), data_dir, has_more: false, watched: None }
     }
 
     /// Returns the time between the beginnings of two rounds. The other half of the interval is for
@@ -109,7 +111,7 @@ impl Archiver {
     }
 
     /// Returns the head from which this cluster continues.
-    fn claim(&self, repository: &Repository, shop: &dyn LiveShop) -> Result<ArchiveHead> {
+    fn claim(&mut self, repository: &Repository, shop: &dyn LiveShop) -> Result<ArchiveHead> {
         let stored = repository.head_of_shop(shop)?;
         let end = ArchiveEnd { lineage: shop.lineage(), index: shop.rows().applied(), time_ms: shop.now_ms() };
         let founded_ms = founded_ms(&*shop.rows())?;
@@ -132,9 +134,18 @@ impl Archiver {
         }
     }
 
+    /// Whether a head was not renewed for as long as its lease lasts, which a wrong clock can put far ahead.
+    fn has_watched(&mut self, old: &ArchiveHead) -> bool {
+        self.watched.take_if(|(until_ms, _)| *until_ms != old.alive_until_ms);
+        let (_, since) = self.watched.get_or_insert((old.alive_until_ms, Instant::now()));
+        // The other cluster may have a longer interval.
+        let lease_ms = (old.alive_until_ms - old.end.time_ms).max(self.interval_ms);
+        since.elapsed() >= Duration::from_millis(lease_ms.unsigned_abs())
+    }
+
     /// Succeeds the lineage of the head `old`, once that is silent.
     fn take_over(
-        &self,
+        &mut self,
         repository: &Repository,
         shop: &dyn LiveShop,
         old: ArchiveHead,
@@ -153,7 +164,7 @@ impl Archiver {
         if !is_successor {
             return Err(superseded());
         }
-        if head.end.time_ms < old.alive_until_ms {
+        if head.end.time_ms < old.alive_until_ms && !self.has_watched(&old) {
             return Err(ArchiveError::Predecessor);
         }
         let join = repository.join(&old, lineage, origin)?;

@@ -1,7 +1,8 @@
 //! Deletes what no point within the retention needs.
 //!
 //! The newest complete backup before the retention stays, because its first hours are replayed from
-//! that one. So the last good backup is never deleted, however old it is. Any error ends the work: an
+//! that one. So the last good backup is never deleted, however old it is. Nor does a leap of
+//! the time take the newest ones. Any error ends the work: an
 //! object that cannot be read must not look as if it needed nothing.
 
 use std::collections::BTreeSet;
@@ -23,6 +24,8 @@ use crate::{
 
 /// Allowance for a backup in progress and for the clock of the store.
 const GRACE_MS: i64 = DAY_MS;
+/// Number of the newest complete backups that stay whatever their age, unless the schedule keeps fewer.
+const NEWEST_KEPT: i64 = 7;
 
 fn begun_ms(listed: &ListedBackup) -> i64 {
     time_in_name(&listed.backup.name).unwrap_or(i64::MAX)
@@ -30,6 +33,10 @@ fn begun_ms(listed: &ListedBackup) -> i64 {
 
 impl Repository {
     pub fn prune(&self, shop: &dyn LiveShop, pace: Pace<'_>) -> Result<()> {
+        self.prune_keeping(shop, NEWEST_KEPT, pace)
+    }
+
+    pub(crate) fn prune_keeping(&self, shop: &dyn LiveShop, newest: i64, pace: Pace<'_>) -> Result<()> {
         self.require_owner(shop)?;
         self.reseal_state()?;
         if self.moves()?.iter().any(|one| one.delays_upkeep(shop.now_ms())) {
@@ -37,11 +44,15 @@ impl Repository {
         }
 
         let (now_ms, drills, backups) = (shop.now_ms(), self.drills()?, self.backups()?);
-        let from_ms = now_ms - self.schedule()?.keep_days * DAY_MS;
+        let schedule = self.schedule()?;
+        let from_ms = now_ms - schedule.keep_days * DAY_MS;
         let parts = self.names("rows")?;
         let mut whole = backups.iter().filter(|one| one.manifest.as_ref().is_some_and(|one| one.is_whole(&parts)));
+        let kept_count = newest.min(schedule.keep_days * 24 / schedule.every_hours.max(1));
+        let oldest_kept = whole.clone().rev().take(kept_count as usize).last();
         let base = whole.rfind(|one| one.backup.header.as_ref().is_ok_and(|one| one.created_ms <= from_ms));
         let mut from_ms = base.map_or(from_ms - GRACE_MS, begun_ms);
+        from_ms = oldest_kept.map_or(from_ms, |oldest| from_ms.min(begun_ms(oldest)));
         // While newer backups are known to be damaged, the last proven one stays.
         if drills.last.is_some_and(|drill| drill.is_damaged) {
             from_ms = from_ms.min(drills.last_good.and_then(|drill| time_in_name(&drill.backup)).unwrap_or(0));

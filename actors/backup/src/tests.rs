@@ -226,8 +226,9 @@ impl TestShop {
         store.urgent_backup(&store.head().ok()??, &store.backups().ok()?, &store.drills().ok()?)
     }
 
+    /// Deletes by age alone, so that a test needs no seven backups before one expires.
     fn prune(&self) -> Result<()> {
-        self.repository().prune(self, &|| Ok(()))
+        self.repository().prune_keeping(self, 1, &|| Ok(()))
     }
 
     fn drill(&self) -> DrillReport {
@@ -420,6 +421,24 @@ fn the_retention_keeps_every_point_of_its_days_and_the_last_backup() {
     shop.prune().unwrap();
     assert_eq!(counts(), [1, 0, 2]);
     shop.check(Latest, 5, 1);
+}
+
+#[test]
+fn a_leap_of_the_time_leaves_the_seven_newest_backups_and_their_points() {
+    for (keep_days, kept) in [(30, 7), (3, 3)] {
+        let mut shop = TestShop::new();
+        shop.repository().set_schedule(&shop, BackupSchedule { keep_days, ..BackupSchedule::default() }).unwrap();
+        for _ in 0..10 {
+            shop.wait(DAY_MS);
+            shop.upload(1).archive().unwrap();
+            shop.back_up().unwrap();
+        }
+
+        shop.wait(40 * DAY_MS);
+        shop.repository().prune(&shop, &|| Ok(())).unwrap();
+        assert_eq!(shop.store.names("backups").len(), kept);
+        shop.check(Index(9), 9, 9);
+    }
 }
 
 /// pgbackrest/pgbackrest #54: backups in quick succession shortened the time that could be restored.

@@ -23,7 +23,8 @@ use agora_actors::ReadView;
 use agora_api::{MediaLibrary, open_library, responses::RestorePlan};
 use agora_apply::FEATURE_LEVEL;
 use agora_backup::{
-    ArchiveError, BackupSource, FileCounts, LineageOrigin, RenumberedRows, RestorePoint, RestoreTarget, Revocations,
+    ArchiveError, BackupSource, FileCounts, LineageOrigin, RenumberedRows, Repository, RestorePoint, RestoreTarget,
+    Revocations,
 };
 use agora_client::table::grouped;
 use agora_domain::{document::TERMS_LEVEL, media::MediaFile, time::Timestamp};
@@ -288,6 +289,8 @@ fn fill(
     beginning.state.reign += skipped_reigns;
     beginning.commit(&*rows.rows)?;
     rows.sync()?;
+    // Otherwise a shop whose clock was ahead would seem to have run after this restore, and keep its store.
+    let head = open_library(&config.backup).store().and_then(Repository::head).ok().flatten();
     let origin = LineageOrigin {
         parent: source.header().lineage,
         source: source.point().map(RestorePoint::name),
@@ -298,7 +301,7 @@ fn fill(
         digest: beginning.state.digest,
         at: beginning.at,
         reign: beginning.state.reign,
-        time_ms: now_ms()?,
+        time_ms: now_ms()?.max(head.map_or(0, |head| head.end.time_ms)),
     };
     origin.save(disk.dir())?;
     if let Some(keyring) = source.keyring() {
@@ -340,7 +343,7 @@ pub fn open_home(config: &Config) -> anyhow::Result<FileDisk> {
         ensure!(
             owner == own,
             "{place} belongs to user {owner}, and this command runs as user {own}, whose files the node could not read: run it as the \
-             user of the node"
+             user of the node, such as with `sudo -u agora`"
         );
     }
     let home =

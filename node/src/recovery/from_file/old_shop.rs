@@ -62,13 +62,13 @@ pub fn require_recent(end_ms: i64) -> anyhow::Result<()> {
 /// Waits until a running shop would have renewed the head.
 pub fn wait_for_silence(store: &Repository, head: Option<&ArchiveHead>) -> anyhow::Result<()> {
     let Some(head) = head else { return Ok(()) };
-    ensure!(
-        head.end.time_ms <= now_ms()? + CLOCK_LAG_MS_MAX,
-        "the shop has last written at {}, which is in the future: set the clock of this host",
-        time_text(head.end.time_ms)
-    );
+    if head.end.time_ms > now_ms()? + CLOCK_LAG_MS_MAX {
+        let time = time_text(head.end.time_ms);
+        say(&format!("warning: the shop has last written at {time}, so its clock or that of this host is wrong\n"));
+    }
 
-    let wait = Duration::from_millis((head.alive_until_ms - now_ms()?).try_into().unwrap_or(0));
+    let left_ms = head.alive_until_ms - now_ms()?.max(head.end.time_ms);
+    let wait = Duration::from_millis(left_ms.try_into().unwrap_or(0));
     if wait >= POLL_INTERVAL {
         say(&format!("waiting {} s to be sure that the old shop has stopped\n", wait.as_secs()));
     }

@@ -47,7 +47,7 @@ pub fn start(api: &ApiState) {
     feed_trimmer::start(api);
     store_checks::start(api);
     let state = api.clone();
-    api.shop.start_job("restore record", move |_| record_restore(state.clone()));
+    api.shop.start_steady_job("restore record", move |_| record_restore(state.clone()));
     start_store_job(api, "backup status", watch);
 
     let failures = Arc::clone(&api.part::<NodeBackups>().failures);
@@ -55,9 +55,9 @@ pub fn start(api: &ApiState) {
     start_store_job(api, "promotions", watch_promotions);
     start_store_job(api, "backup moves", follow_moves);
     let state = api.clone();
-    api.shop.start_job("log archive", move |_| with_each_store(state.clone(), archive));
+    api.shop.start_steady_job("log archive", move |_| with_each_store(state.clone(), archive));
     let state = api.clone();
-    api.shop.start_job("backups", move |_| with_each_store(state.clone(), follow_schedule));
+    api.shop.start_steady_job("backups", move |_| with_each_store(state.clone(), follow_schedule));
 }
 
 /// Keeps the metrics of every node current.
@@ -197,7 +197,7 @@ impl BackupScheduler {
         let (Ok(store), Some(head), Some(schedule)) = (store, overview.own_head(api), overview.schedule) else {
             return;
         };
-        let (now_ms, last_ms) = (api.shop.wall_ms(), overview.last_backup_ms(api));
+        let (now_ms, last_ms) = (api.shop.now_ms(), overview.last_backup_ms(api));
         let scheduled = overview.next_backup_ms(api).filter(|due_ms| now_ms >= *due_ms).map(|_| BackupCause::Schedule);
         let loss = newest_loss(api, overview);
         if loss.is_some() && self.replaced.is_some_and(|(end, _)| Instant::now() < end) {
@@ -219,7 +219,7 @@ impl BackupScheduler {
             }
             return;
         }
-        if overview.moves.iter().any(|one| one.delays_upkeep(now_ms)) {
+        if api.shop.is_time_in_doubt() || overview.moves.iter().any(|one| one.delays_upkeep(now_ms)) {
             return;
         }
 
@@ -235,8 +235,7 @@ impl BackupScheduler {
     async fn run_drill(&mut self, api: &ApiState, is_due: bool) {
         let rush = Arc::clone(&self.rush);
         let is_wanted = move |api: &ApiState| {
-            let is_calm =
-                rush.lock().is_calm(api.shop.wall_ms(), api.shop.cluster().counters().log_bytes_written.get());
+            let is_calm = rush.lock().is_calm(api.shop.now_ms(), api.shop.cluster().counters().log_bytes_written.get());
             // The next leader begins a drill of its own.
             is_calm && api.leader() == Some(api.node)
         };

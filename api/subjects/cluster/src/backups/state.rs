@@ -256,7 +256,7 @@ impl BackupWorker {
 
     fn started_ms(&self) -> i64 {
         let uptime = self.api.part::<NodeBackups>().started.elapsed();
-        self.now_ms() - i64::try_from(uptime.as_millis()).unwrap_or(i64::MAX)
+        self.api.shop.wall_ms() - i64::try_from(uptime.as_millis()).unwrap_or(i64::MAX)
     }
 
     pub fn read_overview(&self) -> Result<BackupOverview> {
@@ -339,7 +339,9 @@ impl LiveShop for BackupWorker {
     }
 
     fn now_ms(&self) -> i64 {
-        self.api.shop.wall_ms() + self.api.shop.cluster().journal().clock_difference_ms().unwrap_or(0)
+        let journal = self.api.shop.cluster().journal();
+        // Until a node that has started leads, its log time is that of its stop.
+        if journal.reign().is_some() { journal.log_time_ms() } else { self.api.shop.wall_ms() }
     }
 
     fn rows(&self) -> Arc<dyn Rows> {
