@@ -33,7 +33,7 @@ pub fn start(api: &ApiState, name: &'static str, kind: &'static DocumentKind, ou
     api.shop.serve_as_leader(name, Arc::new(move |query: &[u8], now_ms| served.answer(query, now_ms)));
 
     let runner = OutletRunner { api: api.clone(), kind, outlet };
-    api.shop.start_job(name, move |_| {
+    api.shop.start_steady_job(name, move |_| {
         let runner = runner.clone();
         async move { runner.run().await.map_err(|problem| problem.detail.to_string()) }
     });

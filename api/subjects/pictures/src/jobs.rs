@@ -28,7 +28,7 @@ const RETRIES_MAX: usize = 10_000;
 /// If all nodes share a store, only the leader has work.
 pub fn start(api: &ApiState) {
     let state = api.clone();
-    api.shop.start_job("deleted pictures", move |_| complete_deletions(state.clone()));
+    api.shop.start_steady_job("deleted pictures", move |_| complete_deletions(state.clone()));
     if !library(api).is_shared() {
         progress::serve(api);
         let state = api.clone();

@@ -27,10 +27,10 @@ const STEP_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub fn start(api: &ApiState) {
     let state = api.clone();
-    api.shop.start_job("bulk changes", move |_| work(state.clone()));
+    api.shop.start_steady_job("bulk changes", move |_| work(state.clone()));
 
     let state = api.clone();
-    api.shop.start_job("category matches", move |job| {
+    api.shop.start_steady_job("category matches", move |job| {
         let api = state.clone();
         async move { category_matches::follow(api, job).await.map_err(|problem| problem.detail.to_string()) }
     });

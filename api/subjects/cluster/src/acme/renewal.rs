@@ -29,7 +29,7 @@ const POLLING: RetryPolicy = RetryPolicy::new().backoff(1.5).timeout(Duration::f
 
 pub fn start(api: &ApiState, config: &AcmeConfig) {
     let (state, config) = (api.clone(), config.clone());
-    api.shop.start_job("certificate", move |_| {
+    api.shop.start_steady_job("certificate", move |_| {
         let (api, config) = (state.clone(), config.clone());
         async move { run(&api, &config).await.map_err(|problem| problem.detail.to_string()) }
     });

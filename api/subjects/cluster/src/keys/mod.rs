@@ -23,7 +23,7 @@ pub use self::{
 pub fn start(api: &ApiState) {
     members::start(api);
     let own = api.clone();
-    api.shop.start_job("stored secrets", move |_| {
+    api.shop.start_steady_job("stored secrets", move |_| {
         let api = own.clone();
         async move { renewal::run(&api).await.map_err(|problem| problem.detail.to_string()) }
     });

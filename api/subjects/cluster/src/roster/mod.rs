@@ -20,7 +20,7 @@ pub(crate) fn start(api: &ApiState) {
     api.shop.start_node_job("roster", move || stored::follow(own.clone()));
 
     let own = api.clone();
-    api.shop.start_job("joined nodes", move |_| job::run(own.clone()));
+    api.shop.start_steady_job("joined nodes", move |_| job::run(own.clone()));
 }
 
 /// Resolves when this node was removed from a cluster that nodes have joined. No operator may be there to

@@ -29,7 +29,7 @@ pub fn attach(api: &ApiState, host: Arc<dyn SettingsHost>) {
     let own = api.clone();
     api.shop.start_node_job("shared settings", move || follow(own.clone()));
     let own = api.clone();
-    api.shop.start_job("record of the configuration", move |_| keep_record(own.clone()));
+    api.shop.start_steady_job("record of the configuration", move |_| keep_record(own.clone()));
 }
 
 async fn follow(api: ApiState) -> JobResult {

@@ -51,7 +51,7 @@ const REPORT_INTERVAL: Duration = Duration::from_secs(1);
 
 pub fn start(api: &ApiState) {
     let state = api.clone();
-    api.shop.start_job("imports", move |_| work_on_imports(state.clone()));
+    api.shop.start_steady_job("imports", move |_| work_on_imports(state.clone()));
 }
 
 async fn work_on_imports(api: ApiState) -> JobResult {

@@ -23,12 +23,12 @@ pub fn start(api: &ApiState) {
         async move { cart_reminders::job::run(&api).await.map_err(|problem| problem.detail.to_string()) }
     });
     let state = api.clone();
-    api.shop.start_job("notifier", move |_| {
+    api.shop.start_steady_job("notifier", move |_| {
         let api = state.clone();
         async move { notifier::run(&api).await.map_err(|problem| problem.detail.to_string()) }
     });
     let state = api.clone();
-    api.shop.start_job("restock", move |_| {
+    api.shop.start_steady_job("restock", move |_| {
         let api = state.clone();
         async move { restock::job::run(&api).await.map_err(|problem| problem.detail.to_string()) }
     });

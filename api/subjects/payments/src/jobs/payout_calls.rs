@@ -51,10 +51,10 @@ pub(super) fn failed_withdrawal(document: &Document, failure: CallFailure, now_m
     counts.then(|| Command::Document(Withdrawal::report(document.id, &withdrawal.payout_no, report)))
 }
 
-/// Returns `None` while payouts are stopped after a restore.
+/// Returns `None` while payouts are stopped after a restore, or the time is in doubt.
 fn prepare(api: &ApiState, withdrawal: &Withdrawal) -> ApiResult<Option<(Arc<dyn PaymentProvider>, ProviderTransfer)>> {
     let view = api.shop.read_local()?;
-    if api.lineage().map_or(Ok(true), |lineage| view.are_payouts_held(lineage))? {
+    if api.shop.is_time_in_doubt() || api.lineage().map_or(Ok(true), |lineage| view.are_payouts_held(lineage))? {
         return Ok(None);
     }
     let account_id = withdrawal.provider_account_id.map(PrefixedId::uid);

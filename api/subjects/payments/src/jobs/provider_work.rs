@@ -15,7 +15,7 @@ pub fn start(api: &ApiState) {
 
     let state = api.clone();
     let started = Arc::new(Mutex::new(BTreeSet::new()));
-    api.shop.start_job("lanes of apps", move |_| start_apps(state.clone(), Arc::clone(&started)));
+    api.shop.start_steady_job("lanes of apps", move |_| start_apps(state.clone(), Arc::clone(&started)));
 }
 
 async fn start_apps(api: ApiState, started: Arc<Mutex<BTreeSet<PaymentMethod>>>) -> Result<(), String> {

@@ -24,7 +24,7 @@ const WRITE_TIMEOUT: Duration = Duration::from_secs(30);
 
 pub fn start(api: &ApiState) {
     let state = api.clone();
-    api.shop.start_job("gift card codes", move |_| {
+    api.shop.start_steady_job("gift card codes", move |_| {
         let api = state.clone();
         async move { run(&api).await.map_err(|problem| problem.detail.to_string()) }
     });
