@@ -377,6 +377,8 @@ fn raft_config(config: &Config) -> RaftConfig {
         free_bytes_warning: config.storage.free_bytes_warning,
         founder_listen_ms: peer_mark::listen_ms(config),
         superseded: fence::superseded(config),
+        // A copy is only read, and asks no witness.
+        trusts_clocks: config.operation.trusts_clocks || config.backup.is_copy,
         ..RaftConfig::default()
     }
 }

@@ -31,6 +31,7 @@ mod rsa;
 mod standard_webhooks;
 mod stripe;
 mod targets;
+mod time_witness;
 mod unionpay;
 mod vies;
 mod wechat;
@@ -68,6 +69,7 @@ pub use provider::{
 pub use standard_webhooks::WebhookSecret;
 pub use stripe::STRIPE_URL;
 pub use targets::{TargetClient, TargetRules};
+pub use time_witness::witnessed_ms;
 pub use unionpay::UNIONPAY_URL;
 pub use vies::{RegisterAnswer, VIES_MOCK, VIES_URL, ViesClient};
 pub use wechat::WECHAT_URL;

@@ -126,7 +126,7 @@ impl TargetClient {
         Self::build(rules, outbound.direct(), outbound.proxied())
     }
 
-    fn build(rules: TargetRules, direct: ClientBuilder, proxied: Option<Client>) -> Self {
+    pub(crate) fn build(rules: TargetRules, direct: ClientBuilder, proxied: Option<Client>) -> Self {
         let client = direct.dns_resolver(rules).referer(false).build();
         Self { rules, client: client.expect("the configuration of the client is constant"), proxied }
     }

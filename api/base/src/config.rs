@@ -191,6 +191,8 @@ pub struct ServiceUrls {
     pub wechat_messages: String,
     pub vies: String,
     pub hmrc: HmrcAccess,
+    /// A server that the operator trusts to know the time.
+    pub time_witness: String,
     pub client: OutboundClient,
 }
 

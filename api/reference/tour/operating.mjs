@@ -113,6 +113,8 @@ export async function cluster(tour) {
   tour.ids.actor_id = (await tour.call('listActors', undefined, { query: { kind: 'order', limit: '2' } })).data[0].id;
   await tour.call('getActor');
   await tour.call('getReachability');
+  await tour.call('getShopTime');
+  await tour.call('confirmShopTime');
   const bucket = { endpoint: 'http://localhost:9000', region: 'us-east-1', bucket: 'shop-backups', key_id: 'shop' };
   tour.describe('setBackupBucket', { body: { ...bucket, secret: 'not a real key' }, response: { has_new_key: false } });
   tour.describe('renewPublicCertificate', {

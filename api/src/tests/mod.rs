@@ -108,6 +108,7 @@ mod smoke;
 mod sockets;
 mod staff_limits;
 mod staff_sign_in;
+mod stand_in;
 mod stock_and_skus;
 mod stock_control;
 mod stock_locations;
@@ -115,6 +116,7 @@ mod storefront;
 mod text_schema;
 mod texts;
 mod themes;
+mod time;
 mod tracking;
 mod transfers;
 mod uncharged;
@@ -287,13 +289,23 @@ impl Bench {
     }
 
     async fn started_by(start: fn(Shop, ApiConfig) -> ApiState, config: ApiConfig, world: World) -> Self {
+        // Tests let days pass by setting the clock.
+        Self::started_with(start, config, world, RaftConfig { trusts_clocks: true, ..RaftConfig::default() }).await
+    }
+
+    async fn started_with(
+        start: fn(Shop, ApiConfig) -> ApiState,
+        config: ApiConfig,
+        world: World,
+        raft: RaftConfig,
+    ) -> Self {
         // A test may hold back the rows of its only node, which must go on leading.
         let raft = RaftConfig {
             node_id: 1,
             cluster: "test".to_owned(),
             stall_hand_over_ms: 20_000,
             stall_exit_ms: 60_000,
-            ..RaftConfig::default()
+            ..raft
         };
         let me = Member { id: 1, peer_addr: "127.0.0.1:0".to_owned(), http_addr: "127.0.0.1:0".to_owned() };
         let boot = Boot::Create { lineage: 7, members: vec![me] };

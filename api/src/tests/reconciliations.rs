@@ -56,7 +56,10 @@ impl ShiftedClock {
 }
 
 pub fn shiftable_world() -> (World, Arc<ShiftedClock>) {
-    let world = World::real(Arc::new(MemDisk::new()));
+    with_shiftable_clock(World::real(Arc::new(MemDisk::new())))
+}
+
+pub fn with_shiftable_clock(world: World) -> (World, Arc<ShiftedClock>) {
     let clock = Arc::new(ShiftedClock { real: Arc::clone(&world.clock), shift_ms: AtomicI64::new(0) });
     (World { clock: clock.clone(), ..world }, clock)
 }

@@ -72,6 +72,15 @@ pub enum ClusterCommand {
         #[command(flatten)]
         access: ClusterAccess,
     },
+    /// Show the shop's time beside its clocks, and what to do if it is in doubt
+    Time {
+        /// `confirm` tells the shop that its clocks are right
+        #[arg(value_name = "ACTION", value_parser = ["confirm"])]
+        action: Option<String>,
+        /// How to reach the cluster.
+        #[command(flatten)]
+        access: ClusterAccess,
+    },
     /// Older name of `agora upgrade`
     #[command(hide = true)]
     Upgrade(UpgradeArgs),

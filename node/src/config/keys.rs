@@ -655,6 +655,13 @@ const KEYS: &[Key] = &[
         "PEM file with CAs that are trusted besides the built-in public ones, relative to this file.",
     ),
     key("outbound", "ca", Rule::Text { default: "" }, "Further such CAs as PEM text, which all nodes can share."),
+    key(
+        "outbound",
+        "time_witness",
+        Rule::Text { default: "" },
+        "A web server with a right clock. After a long stop or a jump of the clock, the shop asks it for the time, \
+         beside its bucket, ACME authority and payment providers.",
+    ),
     key("outbound", "vies_url", Rule::Text { default: VIES_URL }, "Address of VIES, which checks VAT ids, or mock."),
     key("outbound", "hmrc_url", Rule::Text { default: HMRC_URL }, "Address of HMRC's API."),
     key(

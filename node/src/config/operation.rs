@@ -1,13 +1,18 @@
-//! The profile, absent members, the delay of a stop, and the CDN.
+//! The profile, absent members, trust in the clocks, the delay of a stop, and the CDN.
 
 use agora_api::AbsenceLimits;
 
 pub use super::keys::operation::{PRODUCTION, PROFILES};
 use super::reader::ConfigReader;
 
+/// The variable of the environment that `agora dev` sets to 1.
+pub const TRUSTS_CLOCKS: &str = "AGORA_TRUST_CLOCKS";
+
 #[derive(Clone, Debug)]
 pub struct OperationSettings {
     pub is_production: bool,
+    /// Whether the shop follows its clocks over any distance, without a witness.
+    pub trusts_clocks: bool,
     pub absence: AbsenceLimits,
     pub stop_delay_ms: u64,
     pub cdn: Option<String>,
@@ -29,7 +34,9 @@ pub fn operation(reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Option<Str
     let voter_ms = reader.number("cluster", "replace_after_ms");
     let reader_ms = reader.number("cluster", "reader_absence_ms");
     let absence = AbsenceLimits { voter_ms: voter_ms?, reader_ms: reader_ms? };
-    Some(OperationSettings { is_production: profile? == PRODUCTION, absence, stop_delay_ms: stop_delay_ms?, cdn })
+    let trusts_clocks = env(TRUSTS_CLOCKS).is_some_and(|value| value == "1");
+    let is_production = profile? == PRODUCTION;
+    Some(OperationSettings { is_production, trusts_clocks, absence, stop_delay_ms: stop_delay_ms?, cdn })
 }
 
 fn cdn(reader: &mut ConfigReader<'_>) -> Option<String> {

@@ -16,6 +16,7 @@ pub fn urls(reader: &mut ConfigReader<'_>, folder: &Path) -> Option<ServiceUrls>
     let [aliyun, messages] = ["aliyun_url", "mini_program_url"].map(|name| origin(reader, "notifications", name));
     let vies = origin(reader, "outbound", "vies_url");
     let hmrc = hmrc(reader);
+    let time_witness = origin(reader, "outbound", "time_witness");
     let client = outbound(reader, folder)?;
     Some(ServiceUrls {
         wechat: wechat?,
@@ -29,6 +30,7 @@ pub fn urls(reader: &mut ConfigReader<'_>, folder: &Path) -> Option<ServiceUrls>
         wechat_messages: messages?,
         vies: vies?,
         hmrc: hmrc?,
+        time_witness: time_witness?,
         client,
     })
 }
@@ -101,7 +103,8 @@ fn outbound(reader: &mut ConfigReader<'_>, folder: &Path) -> Option<OutboundClie
 fn origin(reader: &mut ConfigReader<'_>, section: &'static str, name: &'static str) -> Option<String> {
     let origin = reader.text(section, name)?.trim_end_matches('/').to_ascii_lowercase();
     let is_imitation = name == "vies_url" && origin == VIES_MOCK;
-    if !is_imitation && !is_secure_origin(&origin) {
+    let is_omitted = name == "time_witness" && origin.is_empty();
+    if !is_imitation && !is_omitted && !is_secure_origin(&origin) {
         reader.problem(
             format_args!("{section}.{name}"),
             format!("{section}.{name} is {origin:?}: give https:// and a host, without a path"),

@@ -63,8 +63,8 @@ fn unknown_keys_are_refused_with_the_nearest_known_one() {
     refused(&format!("{}[raf]\n", good()), &["unknown section [raf]: did you mean [raft]"]);
     refused(
         &format!("{}[outbound]\ncolour_of_the_sky = 1\n", good()),
-        &["unknown key outbound.colour_of_the_sky: known are proxy, ca_file, ca, vies_url, hmrc_url, hmrc_client_id, \
-           hmrc_client_secret, hmrc_vat_number"],
+        &["unknown key outbound.colour_of_the_sky: known are proxy, ca_file, ca, time_witness, vies_url, hmrc_url, \
+           hmrc_client_id, hmrc_client_secret, hmrc_vat_number"],
     );
     refused(
         &good().replace("id = 1\npeer", "id = 1\npear = 2\npeer"),
@@ -330,7 +330,7 @@ fn secrets_are_noticed_only_where_the_file_holds_them() {
     let env = |name: &str| match name {
         "AGORA_SHOP_KEY" => Some(STRONG_A.to_owned()),
         "AGORA_ADMIN_KEY" => Some(STRONG_B.to_owned()),
-        _ if name.starts_with("AGORA_NEXT_") || name == "AGORA_PROFILE" => None,
+        _ if name.starts_with("AGORA_NEXT_") || ["AGORA_PROFILE", operation::TRUSTS_CLOCKS].contains(&name) => None,
         _ => Some((0..32).map(|byte: u8| format!("{byte:02x}")).collect()),
     };
     let has_secrets = |text: &str| Config::parse(Path::new("n1.toml"), text, &env).unwrap().has_secrets;
@@ -590,6 +590,7 @@ fn a_rollback_to_0_8_allows_its_keys_and_fetched_secrets() {
         "outbound.hmrc_client_secret",
         "outbound.hmrc_url",
         "outbound.hmrc_vat_number",
+        "outbound.time_witness",
         "outbound.vies_url",
         "payments.paypal_url",
         "payments.unionpay_url",
@@ -599,7 +600,8 @@ fn a_rollback_to_0_8_allows_its_keys_and_fetched_secrets() {
     ];
     let refused = newer.map(|key| format!("release 0.8 does not know {key}: remove it"));
     assert_eq!(problems("0.8", &deploy_file().1), refused, "the keys that are newer than 0.8");
-    assert_eq!(problems("0.9", &deploy_file().1), [""; 0], "the keys that are newer than 0.9");
+    let refused = ["release 0.9 does not know outbound.time_witness: remove it"];
+    assert_eq!(problems("0.9", &deploy_file().1), refused, "the keys that are newer than 0.9");
     assert_eq!(
         problems("0.8", "[later]\n[limits]\nproxies = ''\nendpoints = ''\nlater = 1\n"),
         [

@@ -20,7 +20,10 @@ use tokio::task::JoinSet;
 use crate::{
     cli::{ClusterAccess, ClusterCommand},
     joining::{invite, reader},
-    operation::access::{TIMEOUT, address, connect, resolve_admin},
+    operation::{
+        access::{TIMEOUT, address, connect, resolve_admin},
+        time::time_text,
+    },
     running::peer_mark,
     setup::init,
     terminal::output::{or_dash, show, typed},
@@ -72,6 +75,12 @@ pub async fn cluster(command: &ClusterCommand) -> anyhow::Result<()> {
             show(access, &answer, |_: &ClusterStatus| {
                 format!("node {id} is removed; stop it, and never use its id again\n")
             })
+        }
+        ClusterCommand::Time { action: None, access } => {
+            show(access, &connect(access, TIMEOUT)?.get("/api/v2/cluster/time").await?, time_text)
+        }
+        ClusterCommand::Time { action: Some(_), access } => {
+            show(access, &change(access, Method::POST, "/api/v2/cluster/time/confirm", None).await?, time_text)
         }
         ClusterCommand::Upgrade(args) => upgrade::upgrade(args).await,
         ClusterCommand::Transfer { to, access } => {

@@ -13,3 +13,4 @@ pub mod owner;
 mod reloading;
 pub mod resume;
 pub mod shared_settings;
+mod time;

@@ -201,6 +201,7 @@ fn spawn(program: &Path, place: &NodePlace, exits: mpsc::Sender<Exited>) -> anyh
         .arg("--config")
         .arg(&place.config)
         .arg("--exit-with-stdin")
+        .env(crate::config::operation::TRUSTS_CLOCKS, "1")
         .stdin(Stdio::piped())
         .stdout(log.try_clone().context("cannot share the log file")?)
         .stderr(log)

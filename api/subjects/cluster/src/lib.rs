@@ -19,6 +19,7 @@ pub mod roster;
 pub mod shared_settings;
 pub mod standby;
 pub mod telemetry;
+pub mod time;
 mod upgrade;
 mod wire;
 
@@ -64,6 +65,7 @@ fn start(api: &ApiState) {
     acme::start(api);
     audit_chain::start(api);
     roster::start(api);
+    time::start(api);
 }
 
 fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
@@ -76,6 +78,7 @@ fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
     acme::write_metrics(api, page);
     actors::metrics::write(api, page);
     audit_chain::write_metrics(api, page);
+    time::write_metrics(api, page);
 }
 
 fn endpoints() -> Vec<Endpoint> {
@@ -96,6 +99,7 @@ fn endpoints() -> Vec<Endpoint> {
         keys::endpoints(),
         maintenance::endpoints(),
         standby::endpoints(),
+        time::endpoints(),
         health::endpoints(),
     ]
     .concat()

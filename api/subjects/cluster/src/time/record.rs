@@ -1,0 +1,61 @@
+//! Reads and writes the record of the leaps.
+
+use std::time::Duration;
+
+use agora_actors::Consistency;
+use agora_api_base::{
+    access::identity::read,
+    documents::own_writes::{accepted, write_once},
+    response::problem::ApiResult,
+    state::ApiState,
+};
+use agora_domain::{
+    document::{DocumentBody, Stored},
+    time::Timestamp,
+    time_leaps::{TimeLeap, TimeLeaps, TimeVoucher},
+};
+use agora_raft::{ClockGap, contradict};
+use tokio::time::Instant;
+
+const WRITE_TIMEOUT: Duration = Duration::from_secs(5);
+
+pub async fn load(api: &ApiState, consistency: Consistency) -> ApiResult<Stored<TimeLeaps>> {
+    Ok(read(api, consistency, None).await?.stored_or(TimeLeaps::KIND.only_id(), TimeLeaps::default)?)
+}
+
+/// Records that log time is about to leap to `to_ms`, if that is far ahead of it.
+pub async fn leap(api: &ApiState, gap: ClockGap, to_ms: i64, vouched_by: Option<TimeVoucher>) -> ApiResult<()> {
+    if to_ms < gap.log_ms || !contradict(to_ms, gap.log_ms) {
+        return Ok(());
+    }
+
+    let leap = TimeLeap {
+        held_at: Timestamp::clamped(gap.log_ms - gap.lasted_ms),
+        from: Timestamp::clamped(gap.log_ms),
+        to: Timestamp::clamped(to_ms),
+        vouched_by,
+    };
+    change(api, |leaps| leaps.record(leap)).await
+}
+
+/// Ends the doubt that has followed a leap, if there is one.
+pub async fn vouch(api: &ApiState, now_ms: i64, voucher: TimeVoucher) -> ApiResult<()> {
+    let vouch = |leaps: &mut TimeLeaps| {
+        if leaps.doubted_until_ms(now_ms).is_some() {
+            leaps.vouch(voucher);
+        }
+    };
+    change(api, vouch).await
+}
+
+async fn change(api: &ApiState, edit: impl FnOnce(&mut TimeLeaps)) -> ApiResult<()> {
+    let stored = load(api, Consistency::Linearizable).await?;
+    let mut next = stored.content.clone();
+    edit(&mut next);
+    if next == stored.content {
+        return Ok(());
+    }
+
+    let write = write_once(api, stored.replace_with(&next).into());
+    accepted(api.shop.submit(write, Instant::now() + WRITE_TIMEOUT).await?).map(drop)
+}
