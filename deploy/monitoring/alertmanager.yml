@@ -33,3 +33,4 @@ inhibit_rules:
   - {source_matchers: [alertname=NodeLost], target_matchers: [yields_to=NodeLost]}
   - {source_matchers: [alertname=PaymentFailures], target_matchers: [yields_to=PaymentFailures]}
   - {source_matchers: [alertname=ProviderKeysUnusable], target_matchers: [yields_to=ProviderKeysUnusable]}
+  - {source_matchers: [alertname=TimeInDoubt], target_matchers: [yields_to=TimeInDoubt]}

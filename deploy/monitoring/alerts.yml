@@ -117,7 +117,7 @@ groups:
     labels: {severity: P2}
     annotations:
       summary: "A disk hangs or returns damaged data"
-      description: "Probable cause: The device or its network storage is failing. A node exits when its disk has hung for ten seconds. Read `dmesg` on that host. Restart the node, which rebuilds damaged rows. If it happens again, replace the node."
+      description: "Probable cause: The device or its network storage is failing. A node exits when its disk has hung for ten seconds. Read `dmesg` on that host. Restart the node, which rebuilds damaged rows. If it happens again, replace the node. A shop of one node rebuilds them by itself from its backup. If this alert stays, stop that node and run `agora verify`, which names the command that restores it."
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/DiskFailing'
   - alert: NotReady
     expr: '(agora_ready == 0) unless on (job) min by (job) (last_over_time(agora_alerts_quiet[30m])) == 1'
@@ -128,11 +128,20 @@ groups:
       summary: "A node is not ready"
       description: "Probable cause: It is catching up, or has a problem with its disk, clock or connections. Read the reason at its `/readyz`. If it is catching up, check that its lag in `agora cluster status` falls."
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/NotReady'
+  - alert: TimeInDoubt
+    expr: 'max without (instance) (agora_time_in_doubt == 1)'
+    for: 5s
+    keep_firing_for: 20s
+    labels: {severity: P2}
+    annotations:
+      summary: "The shop's time is in doubt"
+      description: "Probable cause: The shop was stopped for long, or a clock has jumped. It sells, but expiry, payouts, invoices and deletions wait. Compare `agora cluster time` with a clock that you trust. If the host's clock is wrong, set it. If it is right, run `agora cluster time confirm`."
+      runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/TimeInDoubt'
   - alert: ClockOff
     expr: 'abs(agora_clock_skew_seconds) > 1 or abs(agora_log_clock_difference_seconds) > 1 or agora_clock_trusted == 0 and agora_healthy == 1'
     for: 15s
     keep_firing_for: 20s
-    labels: {severity: P2}
+    labels: {severity: P2, yields_to: TimeInDoubt}
     annotations:
       summary: "The clocks differ"
       description: "Probable cause: NTP does not work on a host. Compare `timedatectl` on all hosts, and repair NTP. No restart is needed."
@@ -713,6 +722,15 @@ groups:
       summary: "A receiver of alerts cannot be reached"
       description: "Probable cause: Its service is down, its address or key has changed, or a restore has paused it. `agora alerts list` gives the reason. Correct it, and run `agora alerts test`."
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/ReceiverFailing'
+  - alert: HeartbeatFailing
+    expr: 'max without (instance) (agora_heartbeat_failing == 1)'
+    for: 1m
+    keep_firing_for: 20s
+    labels: {severity: P3}
+    annotations:
+      summary: "The heartbeat is not accepted"
+      description: "Probable cause: Its address is wrong, or the service is down. Nobody would learn that the whole shop is down. Check that the monitor exists at the service, and is not paused. Enter its address again under System alerts. The leader's log gives the reason."
+      runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/HeartbeatFailing'
   - alert: DrillOverdue
     expr: 'max without (instance) (time() - agora_backup_drill_success_timestamp_seconds > (agora_backup_drill_interval_seconds > 0) + 86400 and agora_backup_archive_success_timestamp_seconds > 0)'
     for: 1d

@@ -17,6 +17,7 @@ mod client;
 mod exchange;
 mod failure;
 mod formats;
+mod heartbeat;
 mod hmrc;
 mod keys;
 mod messages;
@@ -51,6 +52,7 @@ pub use carriers::{
 pub use cause::root_cause;
 pub use client::{OutboundClient, http_client};
 pub use failure::PaymentFailure;
+pub use heartbeat::send_heartbeat;
 pub use hmrc::{HMRC_URL, HmrcAccess, HmrcClient};
 pub use keys::{KeyFault, KeyField, ProviderKeys};
 pub use messages::{

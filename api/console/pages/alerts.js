@@ -10,6 +10,7 @@ import { Badge, Time } from '../../browser/components/basic.js';
 import { Period, Text } from '../../browser/components/fields.js';
 import { Card, Page, UnloadedCard } from '../components/page.js';
 import { Banner } from '../components/state.js';
+import { Heartbeat } from './alerts/heartbeat.js';
 import { managing, Receivers, ROUTING } from './alerts/receivers.js';
 import { confirmed, useKept } from './webhooks/receiver.js';
 
@@ -171,6 +172,14 @@ export default function Alerts({ rule: name }) {
           <${Runbook} key=${one.rule} rule=${one} alert=${one} />
         `)}
         <${Receivers} key="receivers" receivers=${overview.receivers} paused=${overview.paused} routing=${routing} rules=${rules} />
+        ${routing && html`
+          <${Heartbeat}
+            key="heartbeat"
+            routing=${routing}
+            isPaused=${Boolean(overview.paused?.includes('alert_routing'))}
+            isFailing=${overview.data.some(one => one.rule === 'HeartbeatFailing')}
+          />
+        `}
         ${listCard(
           t('Silences'),
           silences?.map(one => silenceRow(one, named => find(named)?.title ?? named)),

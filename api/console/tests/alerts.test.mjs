@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { assertAccessible, dialog, open, page, PHONE, said, signIn, visit } from './browser.mjs';
+import { assertAccessible, dialog, open, page, PHONE, said, signIn, trouble, visit } from './browser.mjs';
 
 /** @param {string} name */
 const press = (name, within = page) => within.getByRole('button', { name, exact: true }).last().click();
@@ -40,4 +40,25 @@ test('an owner adds a second person for escalation, and sends a test alert', asy
   await page.getByRole('region', { name: 'Receivers' }).getByText('deputy@example.com').waitFor();
   await press('Send a test alert');
   await said('Every receiver has accepted the test alert');
+});
+
+test('on a phone, an owner sets up a heartbeat after a wrong address, and turns it off', async () => {
+  await visit(PHONE);
+  await signIn();
+  await open('/alerts');
+  await press('Set up a heartbeat');
+  const address = dialog().getByLabel('Address to call');
+  await address.fill('hc-ping.com/1234');
+  await press('Save');
+  await dialog().getByText('complete address').first().waitFor();
+  assert.match(trouble.splice(0).join(), /^[^,]*status of 400[^,]*$/);
+  await assertAccessible('the heartbeat');
+  // The nodes of the demo refuse to call a name of this machine, so no request is sent.
+  await address.fill('https://localhost/api/push/secret-token');
+  await press('Save');
+  const card = page.getByRole('region', { name: 'Heartbeat' });
+  await card.getByText('localhost').waitFor();
+  assert.doesNotMatch(await card.innerText(), /secret-token/);
+  await press('Turn off', card);
+  await card.getByRole('button', { name: 'Set up a heartbeat' }).waitFor();
 });

@@ -470,7 +470,7 @@ test(
     await page.getByLabel('Buyers pay by').selectOption('');
     await assertAccessible('/welcome');
     await press('Set up shop');
-    await page.getByText('0 of 16 done').waitFor();
+    await page.getByText('0 of 17 done').waitFor();
     assert.ok(await page.getByRole('button', { name: 'Open the shop' }).isDisabled());
     await assertAccessible('the checklist');
 

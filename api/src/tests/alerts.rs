@@ -5,6 +5,7 @@ use agora_fake_providers::FakeMessageServices;
 use super::{
     mailbox::Mailbox,
     provider_bench::{pass_minutes, pausable_world},
+    stand_in::{StandIn, eventually},
     *,
 };
 
@@ -57,6 +58,9 @@ async fn bad_routings_and_silences_are_rejected_and_a_silence_ends_by_itself() {
     for (request, pointer) in [
         (route(json!({"pagerduty": {"url": "https://127.0.0.1/"}, "routing_key": KEY})), "/pagerduty/url"),
         (route(json!({"routing_key": KEY})), "/routing_key"),
+        (route(json!({"heartbeat_url": "hc.example/1234"})), "/heartbeat_url"),
+        (route(json!({"heartbeat_url": "http://hc.example/1234"})), "/heartbeat_url"),
+        (route(json!({"heartbeat_url": "https://127.0.0.1/1234"})), "/heartbeat_url"),
         (route(json!({"routes": [{"channel_id": "mail"}]})), "/routes/0/channel_id"),
         (silence("rules", json!(["nodelost"])), "/rules/0"),
         (silence("duration", json!("31d")), "/duration"),
@@ -81,4 +85,42 @@ async fn a_node_verifies_its_audit_chain_when_the_next_night_has_come() {
         pass_minutes(2).await;
     }
     assert!(bench.state.metrics_page().contains("\nagora_chain_ok 1\n"));
+}
+
+/// louislam/uptime-kuma#2045 and #1747: a call at the very end of the monitor's interval came too late.
+/// bdd/runitor#66: Healthchecks responds with 200 even to a call that it ignores.
+#[tokio::test(flavor = "multi_thread")]
+async fn the_heartbeat_is_sent_as_given_stays_secret_and_reports_a_monitor_that_ignores_it() {
+    let bench = Bench::with(Mailbox::config()).await;
+    let monitor = StandIn::start().await;
+    let is_failing = || bench.state.metrics_page().contains("\nagora_heartbeat_failing 1\n");
+    let is_listed = async || {
+        let checklist = bench.send(get("/api/v2/setup/checklist")).await.expect(200);
+        checklist["steps"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .any(|step| step["code"] == "HEARTBEAT" && step["is_done"] == false)
+    };
+    assert!(is_listed().await);
+
+    let path = "/api/push/secret?status=up&msg=OK&ping=";
+    let stored = bench.write(route(json!({"heartbeat_url": format!(" {}{path}\n", monitor.url)}))).await.expect(200);
+    eventually("the first call", || monitor.state.lock().requests.contains(&format!("GET {path}"))).await;
+    assert_eq!(stored["heartbeat_host"], "127.0.0.1");
+    let changes = bench.send(get("/api/v2/changes?limit=100")).await.expect(200);
+    assert!(!format!("{stored} {changes}").contains("secret") && !is_listed().await && !is_failing());
+
+    // A program that does not know the heartbeat keeps it, and each change of the routing sends one.
+    let responses = [(200, "OK (not found)", true), (200, "OK", false), (404, "", true), (200, "OK", false)];
+    for (at, (status, body, fails)) in responses.into_iter().enumerate() {
+        monitor.state.lock().status = http::StatusCode::from_u16(status).unwrap();
+        monitor.state.lock().body = body;
+        bench.write(route(json!({"disabled_rules": vec!["DiskLow"; (at + 1) % 2]}))).await.expect(200);
+        eventually(body, || is_failing() == fails).await;
+    }
+    assert_eq!(bench.write(route(stored)).await.expect(200)["heartbeat_host"], "127.0.0.1");
+
+    assert!(bench.write(route(json!({"heartbeat_url": ""}))).await.expect(200)["heartbeat_host"].is_null());
+    assert!(is_listed().await);
 }

@@ -109,6 +109,7 @@ enum SetupTopic {
     UnitPrices,
     Country,
     Fapiao,
+    Heartbeat,
 }
 
 async fn read(call: Call) -> ApiResult<Json<SetupChecklist>> {
@@ -140,7 +141,8 @@ fn checklist(api: &ApiState, rows: &StoreRows) -> ApiResult<SetupChecklist> {
         || !sender.address.trim().is_empty()
         || look.contact.address.is_some()
         || invoices.seller_address.is_some();
-    let alert_ways = alert_ways(api, rows)?;
+    let routing: AlertRouting = view.content(AlertRouting::KIND.only_id())?.unwrap_or_default();
+    let alert_ways = alert_ways(api, rows, &routing)?;
 
     let without_manufacturer = duties.product_safety.then(|| count_lacking(api, ProductGap::Manufacturer)).flatten();
     let without_content = duties.unit_prices.then(|| count_lacking(api, ProductGap::Content)).flatten().unwrap_or(0);
@@ -154,8 +156,8 @@ fn checklist(api: &ApiState, rows: &StoreRows) -> ApiResult<SetupChecklist> {
         (SetupTopic::Product, true, !products.is_empty()),
         (SetupTopic::Payment, true, can_guests_pay(rows)?),
         (SetupTopic::Shipping, needs_shipping, ships_at_home(set)),
-        (SetupTopic::Tax, false, has_tax_at_home(set) && has_rates_where_due(set, api.shop.wall_ms())),
-        (SetupTopic::LocalTax, false, has_local_rates(rows, api.shop.wall_ms())?),
+        (SetupTopic::Tax, false, has_tax_at_home(set) && has_rates_where_due(set, api.shop.now_ms())),
+        (SetupTopic::LocalTax, false, has_local_rates(rows, api.shop.now_ms())?),
         (SetupTopic::Logo, false, look.logo.is_some()),
         (SetupTopic::LegalPages, needs_pages, missing_pages.is_empty()),
         (SetupTopic::IcpNumber, false, look.icp_number.is_some()),
@@ -165,6 +167,7 @@ fn checklist(api: &ApiState, rows: &StoreRows) -> ApiResult<SetupChecklist> {
         (SetupTopic::AlertRecipient, false, !alert_ways.is_empty()),
         // An outage of the mail server cannot be reported by e-mail.
         (SetupTopic::SecondAlertChannel, false, alert_ways.iter().any(|way| *way != Medium::Email.as_str())),
+        (SetupTopic::Heartbeat, false, routing.heartbeat_host.is_some() && is_resumed(api, &routing)),
         (SetupTopic::Seller, confirms_by_mail, has_seller(set, &invoices)),
         (SetupTopic::Fapiao, false, invoices.collects_fapiao),
         (SetupTopic::DeliveryTimes, needs_shipping, has_delivery_times(set)),
@@ -260,12 +263,15 @@ fn count_unrepresented(rows: &StoreRows) -> ApiResult<usize> {
     Ok(count)
 }
 
+fn is_resumed(api: &ApiState, routing: &AlertRouting) -> bool {
+    routing.lineage == NotificationChannel::lineage_text(api.lineage().unwrap_or_default())
+}
+
 /// Returns the names of the media through which an alert reaches somebody.
-fn alert_ways(api: &ApiState, rows: &StoreRows) -> ApiResult<Vec<&'static str>> {
+fn alert_ways(api: &ApiState, rows: &StoreRows, routing: &AlertRouting) -> ApiResult<Vec<&'static str>> {
     let view = rows.view();
     let lineage = api.lineage().unwrap_or_default();
-    let routing: AlertRouting = view.content(AlertRouting::KIND.only_id())?.unwrap_or_default();
-    let pages = routing.pagerduty.is_some() && routing.lineage == NotificationChannel::lineage_text(lineage);
+    let pages = routing.pagerduty.is_some() && is_resumed(api, routing);
     let mut ways = Vec::from_iter(pages.then_some("PAGERDUTY"));
 
     for document in view.documents::<NotificationChannel>(ListKey::ALL, None, NotificationChannel::CHANNELS_MAX)?.items

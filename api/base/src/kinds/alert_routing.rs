@@ -2,7 +2,7 @@
 //! because they are needed most when nothing can be written.
 
 use agora_domain::{
-    document::{AUDIT_LEVEL, DocumentBody, DocumentId, DocumentKind, NoAction},
+    document::{AUDIT_LEVEL, DocumentBody, DocumentId, DocumentKind, GUARDS_LEVEL, NoAction},
     form,
     people::Permission,
 };
@@ -50,6 +50,11 @@ pub struct AlertRouting {
     pub pagerduty: Option<PagerDutyRoute>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub encrypted_routing_key: Option<String>,
+    /// The host that receives the heartbeat. After a restore, it is paused like PagerDuty.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub heartbeat_host: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub encrypted_heartbeat_url: Option<String>,
     /// The history in which it was saved. A restored copy has another one, and pages nobody.
     pub lineage: String,
 }
@@ -96,10 +101,11 @@ impl AlertRouting {
 impl DocumentBody for AlertRouting {
     const KIND: DocumentKind = DocumentKind {
         read_permission: Permission::ClusterRead,
+        additions: &[("heartbeat_host", GUARDS_LEVEL), ("encrypted_heartbeat_url", GUARDS_LEVEL)],
         ..DocumentKind::settings(120, "alert_routing", "aro_", "shop.alert_routing", AUDIT_LEVEL)
     };
-    const SECRETS: &'static [&'static str] = &["encrypted_routing_key", "lineage"];
-    const ENCRYPTED: &'static [&'static str] = &["/encrypted_routing_key"];
+    const SECRETS: &'static [&'static str] = &["encrypted_routing_key", "encrypted_heartbeat_url", "lineage"];
+    const ENCRYPTED: &'static [&'static str] = &["/encrypted_routing_key", "/encrypted_heartbeat_url"];
     type Action = NoAction;
 
     fn initial() -> Option<Self> {

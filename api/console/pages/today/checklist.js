@@ -77,6 +77,7 @@ const stepTexts = list => ({
     t('Add a second way for alerts'),
     t('A group chat or SMS tells you when e-mail fails.'),
   ],
+  HEARTBEAT: ['/alerts', t('Set up a heartbeat'), t('Another service tells you when the whole shop is down.')],
   SELLER: ['/settings/invoices', t('Enter your details for invoices'), t('The name, address and tax number of your business.')],
   FAPIAO: ['/settings/invoices', t('Let buyers ask for a fapiao'), t('The checkout shows it.')],
   SENDER_ADDRESS: ['/settings/locations', t('Enter the address you ship from'), t('It is printed on slips and labels.')],

@@ -30,9 +30,10 @@ const TEXT_BYTES_MAX: usize = 1_700;
 /// PagerDuty's names of the levels.
 const SEVERITIES: [&str; 4] = ["critical", "error", "warning", "info"];
 
-pub struct PagerDutyClient(pub TargetClient);
+/// The client for PagerDuty and the heartbeat.
+pub struct MonitorClient(pub TargetClient);
 
-impl Part for PagerDutyClient {
+impl Part for MonitorClient {
     fn new(config: &ApiConfig) -> Self {
         let rules = TargetRules { private_networks: config.notifications.private_networks, section: "notifications" };
         Self(TargetClient::outbound(rules, &config.services.client))
@@ -186,7 +187,7 @@ fn event(api: &ApiState, policy: &AlertPolicy, key: &str, news: &AlertNews, acti
 
 async fn page(api: &ApiState, url: &str, events: Vec<Value>) -> Result<(), String> {
     for event in events {
-        let request = api.part::<PagerDutyClient>().0.post(url).await?;
+        let request = api.part::<MonitorClient>().0.post(url).await?;
         let sent = request.header(CONTENT_TYPE, "application/json").body(event.to_string()).send().await;
         let unreachable = "cannot reach PagerDuty: check the address, and the node's firewall";
         let response = sent.map_err(|error| TargetClient::refusal(&error).unwrap_or(unreachable.into()))?;

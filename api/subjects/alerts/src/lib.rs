@@ -3,12 +3,13 @@
 //! `rules.txt` is the table of all alerts, which `rules` and `promql` read. Every node evaluates it on its own
 //! metrics, and sends its findings to the others. From all findings, the `board` of each node derives the same
 //! alerts, and the one node that sends to a receiver. `policy` has the receivers, `notices` what each one knows
-//! already, and `delivery` the messages. `jobs` drives all this.
+//! already, and `delivery` the messages. `jobs` drives all this. Without a node, only the end of the `heartbeat` tells.
 
 mod board;
 mod delivery;
 #[cfg(test)]
 mod generated;
+mod heartbeat;
 mod jobs;
 mod notices;
 mod policy;
@@ -34,7 +35,11 @@ pub use self::{
 
 pub const SUBJECT: Subject = Subject {
     kinds: KINDS,
-    write_metrics: signals::write_metrics,
+    start: heartbeat::start,
+    write_metrics: |api, page| {
+        signals::write_metrics(api, page);
+        heartbeat::write_metrics(api, page);
+    },
     paused: policy::paused,
     chapter: Chapter { title: "Operation", tags: &[] },
     ..Subject::of(endpoints)

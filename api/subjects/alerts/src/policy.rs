@@ -66,12 +66,14 @@ pub fn paused(view: &ReadView, lineage: u128) -> ApiResult<Vec<PausedWork>> {
     let id = AlertRouting::KIND.only_id();
     let routing: AlertRouting = view.content(id)?.unwrap_or_default();
     let lineage = NotificationChannel::lineage_text(lineage);
-    if routing.pagerduty.is_none() || routing.lineage == lineage {
+    let names =
+        Vec::from_iter(routing.pagerduty.map(|_| "PagerDuty".to_owned()).into_iter().chain(routing.heartbeat_host));
+    if names.is_empty() || routing.lineage == lineage {
         return Ok(Vec::new());
     }
 
     let patch = DocumentRequest::patch::<AlertRouting>(id, &json!({"lineage": lineage}));
-    Ok(vec![PausedWork::resumed_by::<AlertRouting>(id, "PagerDuty".to_owned(), patch)])
+    Ok(vec![PausedWork::resumed_by::<AlertRouting>(id, names.join(", "), patch)])
 }
 
 impl AlertPolicy {

@@ -35,13 +35,14 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::{delivery::PagerDutyClient, policy::lineage_text, rules::RULE_NAMES, silence::AlertSilence};
+use crate::{delivery::MonitorClient, policy::lineage_text, rules::RULE_NAMES, silence::AlertSilence};
 
 const ROUTING: &str = "/api/v2/cluster/alert-routing";
 const SILENCES: &str = "/api/v2/cluster/alert-silences";
 const SILENCE: &str = "/api/v2/cluster/alert-silences/{alert_silence_id}";
 const SILENCE_MS_MAX: u64 = 30 * DAY_MS.unsigned_abs();
 const ROUTING_KEY_CHARS: usize = 32;
+const HEARTBEAT_URL_CHARS_MAX: usize = 500;
 
 pub fn endpoints() -> Vec<Endpoint> {
     let all = [
@@ -82,6 +83,10 @@ struct NewAlertRouting {
     /// `pagerduty.url` stays the same.
     #[schemars(transform = form::example("the 32 characters from PagerDuty"))]
     routing_key: Option<String>,
+    /// The address that the shop calls every 20 seconds while it can take orders. It is never returned.
+    /// Without it, the stored one stays; an empty text removes that.
+    #[schemars(transform = form::example("https://hc-ping.com/your-check"))]
+    heartbeat_url: Option<String>,
 }
 
 // Repeats a stored field, because only this crate knows the names of the rules.
@@ -142,7 +147,11 @@ async fn put_routing(
     expected: Expected,
     sent: SentBody<FormBody<NewAlertRouting>>,
 ) -> ApiResult<Json<ReplacedView<AlertRouting, DisabledRules>>> {
-    let write = replace::begin(&call, AlertRouting::KIND.only_id(), expected, &sent).await?;
+    let mut write = replace::begin(&call, AlertRouting::KIND.only_id(), expected, &sent).await?;
+    // A client may send back what it has read.
+    if let Value::Object(fields) = &mut write.given {
+        fields.remove("heartbeat_host");
+    }
     let command = |write: &RuleWrite| -> ApiResult<Command> {
         let routing = write.read(|reader| routing(&call.api, reader, &write.given))?;
         write.replace_with(&routing)
@@ -154,7 +163,8 @@ async fn put_routing(
 
 fn routing(api: &ApiState, reader: &mut RuleReader<'_>, given: &Value) -> ApiResult<Option<AlertRouting>> {
     let Some(given) = reader.rule(&ROUTING_FORM, given, &Value::Null)? else { return Ok(None) };
-    let NewAlertRouting { routes, disabled_rules, pagerduty, routing_key } = given;
+    let NewAlertRouting { routes, disabled_rules, pagerduty, routing_key, heartbeat_url } = given;
+    let old: AlertRouting = reader.rows.content(AlertRouting::KIND.only_id())?.unwrap_or_default();
     let mut key = routing_key.map(|key| key.trim().to_owned());
     let mut new = AlertRouting { routes, disabled_rules, pagerduty, ..AlertRouting::default() };
 
@@ -164,17 +174,11 @@ fn routing(api: &ApiState, reader: &mut RuleReader<'_>, given: &Value) -> ApiRes
         check_route(reader, at, route)?;
     }
     if let Some(route) = &new.pagerduty {
-        let rules = api.part::<PagerDutyClient>().0.rules();
-        match rules.check_url(&route.url) {
-            Ok(url) if url.scheme() == "https" || rules.private_networks => {}
-            Ok(_) => check.wrong("/pagerduty/url", "INVALID", "must begin with https://"),
-            Err(reason) => check.wrong("/pagerduty/url", "INVALID", reason),
-        }
+        checked_host(api, &mut check, "/pagerduty/url", &route.url);
         let is_key = |key: &str| key.len() == ROUTING_KEY_CHARS && key.bytes().all(|byte| byte.is_ascii_alphanumeric());
         let message = "must be the 32 letters and digits of an integration key for the Events API v2";
         check.require(key.as_deref().is_none_or(is_key), "/routing_key", message);
         KeyVault::new(&api.config.keyring).conceal(&mut key);
-        let old: AlertRouting = reader.rows.content(AlertRouting::KIND.only_id())?.unwrap_or_default();
         let is_same_service = old.pagerduty.is_some_and(|before| before.url == route.url);
         new.encrypted_routing_key = key.or(old.encrypted_routing_key.filter(|_| is_same_service));
         if new.encrypted_routing_key.is_none() {
@@ -183,8 +187,34 @@ fn routing(api: &ApiState, reader: &mut RuleReader<'_>, given: &Value) -> ApiRes
     } else {
         check.require(key.is_none(), "/routing_key", "needs `pagerduty`");
     }
+
+    match heartbeat_url.as_deref().map(str::trim) {
+        None => {
+            new.heartbeat_host = old.heartbeat_host;
+            new.encrypted_heartbeat_url = old.encrypted_heartbeat_url;
+        }
+        Some("") => {}
+        Some(url) => {
+            check.line("/heartbeat_url", url, HEARTBEAT_URL_CHARS_MAX);
+            new.heartbeat_host = checked_host(api, &mut check, "/heartbeat_url", url);
+            new.encrypted_heartbeat_url = Some(url.to_owned());
+            KeyVault::new(&api.config.keyring).conceal(&mut new.encrypted_heartbeat_url);
+        }
+    }
+
     reader.report(check.faults);
     Ok(Some(AlertRouting { lineage: lineage_text(api), ..new }))
+}
+
+/// Returns the host of an address that a node may call.
+fn checked_host(api: &ApiState, check: &mut Check, pointer: &str, address: &str) -> Option<String> {
+    let rules = api.part::<MonitorClient>().0.rules();
+    match rules.check_url(address) {
+        Ok(url) if url.scheme() == "https" || rules.private_networks => return url.host_str().map(str::to_owned),
+        Ok(_) => check.wrong(pointer, "INVALID", "must begin with https://"),
+        Err(reason) => check.wrong(pointer, "INVALID", reason),
+    }
+    None
 }
 
 fn check_route(reader: &mut RuleReader<'_>, at: usize, route: &mut AlertRoute) -> ApiResult<()> {
