@@ -35,7 +35,7 @@ use crate::{
         Dir, FjallRows,
         rewriting::{CurrentDir, RewritableRows, edition_of},
     },
-    log::{LogStore, SegmentFile, SegmentFiles},
+    log::{LogOp, LogStore, PurgeMark, SegmentFile, SegmentFiles},
     overlay::Overlay,
     rows::{RowOptions, Rows},
 };
@@ -53,6 +53,12 @@ pub trait Disk: Send + Sync + 'static {
     /// least `synced_index`. If a check fails, or if the generation does not exist, the result is
     /// [`OpenedRows::Lost`].
     fn open_rows(&self, generation: u64, synced_index: u64) -> Result<OpenedRows>;
+
+    /// Purges a log that cannot be opened up to a position that the rows of a generation hold durably. It fails,
+    /// and changes nothing, unless all damage is in the entries up to there.
+    fn purge_damaged_log(&self, _generation: u64, _upto: PurgeMark) -> Result<()> {
+        Err(Error::Missing("this disk cannot mend its log".to_owned()))
+    }
 
     /// Opens a row generation like [`Disk::open_rows`], but also one in which a read has found
     /// damage. This is for the case that no node has better rows.
@@ -309,14 +315,13 @@ impl FileDisk {
             return Ok(());
         }
         Err(Error::LogLost(format!(
-            "the log {} is missing, but {}: this node may have promised what it no longer knows, so it must not come back under its id; put the file back if it was moved by mistake, or else remove the node from the cluster, move {} aside, and add it again with a new id",
+            "the log {} is missing, but {} (put the file back if it was moved by mistake)",
             path.display(),
-            found.join(", and "),
-            self.dir.display()
+            found.join(", and ")
         )))
     }
 
-    fn open_log_file(&self, path: &Path) -> Result<LogStore> {
+    fn open_log_file(&self, path: &Path, spare: u64) -> Result<LogStore> {
         let syncs = Arc::new(AtomicU64::new(0));
         let backend = || {
             let file = OpenOptions::new()
@@ -329,13 +334,10 @@ impl FileDisk {
             Ok(CountedFile { file, syncs: syncs.clone() })
         };
         let segments = Box::new(SegmentDir { home: self.dir.clone(), syncs: syncs.clone() });
-        let opened = LogStore::open(backend, segments, self.keys(), syncs.clone(), Some(&self.dir.join(WITNESS_FILE)));
+        let opened =
+            LogStore::open(backend, segments, self.keys(), syncs.clone(), Some(&self.dir.join(WITNESS_FILE)), spare);
         opened.map_err(|error| match error {
-            Error::Corrupt(what) => Error::LogLost(format!(
-                "the log {} is damaged: {what}; this node may have promised what it no longer knows, so it must not come back under its id: remove the node from the cluster, move {} aside, and add it again with a new id",
-                path.display(),
-                self.dir.display()
-            )),
+            Error::Corrupt(what) => Error::LogLost(format!("the log {} is damaged: {what}", path.display())),
             other => other,
         })
     }
@@ -350,11 +352,25 @@ impl Disk for FileDisk {
             // log.
             let new = self.dir.join(format!("{LOG_FILE}{TEMPORARY}"));
             remove_file(&new)?;
-            drop(self.open_log_file(&new)?);
+            drop(self.open_log_file(&new, 0)?);
             fs::rename(&new, &path).map_err(Error::io(format!("rename {}", new.display())))?;
             sync_dir(&self.dir)?;
         }
-        self.open_log_file(&path)
+        self.open_log_file(&path, 0)
+    }
+
+    fn purge_damaged_log(&self, generation: u64, upto: PurgeMark) -> Result<()> {
+        let path = self.dir.join(LOG_FILE);
+        if !path.exists() {
+            return Err(Error::Missing(format!("{} is missing", path.display())));
+        }
+
+        let PurgeMark { index, mark } = upto;
+        let log = self.open_log_file(&path, index)?;
+        if log.identity()?.is_none_or(|identity| identity.generation != generation) {
+            return Err(Error::Foreign(format!("the log does not belong to the rows of generation {generation}")));
+        }
+        log.write(vec![LogOp::RowsSynced { generation, index }, LogOp::PurgeTo { index, mark }])
     }
 
     fn open_rows(&self, generation: u64, synced_index: u64) -> Result<OpenedRows> {

@@ -97,7 +97,9 @@ pub enum Error {
     #[error("{0}")]
     Foreign(String),
     /// The log is lost or damaged, so this node must never vote under its id again.
-    #[error("{0}")]
+    #[error(
+        "{0}; this node may have promised what it no longer knows, so it must not come back under its id: remove it from the cluster, move its data directory aside, and add it again with a new id"
+    )]
     LogLost(String),
     /// The store was closed or has failed, and accepts no more operations.
     #[error("{0} is closed")]

@@ -781,9 +781,9 @@ fn engine(error: fjall::Error) -> Error {
         }
         fjall::Error::Io(source) => Error::corrupt(format!("rows: {source}")),
         fjall::Error::Locked => Error::Locked { what: "the row store".into() },
-        fjall::Error::Storage(error) => {
-            Error::corrupt(format!("rows: {error}; this node rebuilds its rows at the next start"))
-        }
+        fjall::Error::Storage(error) => Error::corrupt(format!(
+            "rows: {error}; this node rebuilds its rows at the next start if it can, see `agora doctor`"
+        )),
         other => Error::Engine { engine: "fjall", what: other.to_string() },
     }
 }

@@ -188,19 +188,27 @@ impl LogStore {
     /// called twice: the first result is only read, the second is used from then on and counts its
     /// fsyncs in `syncs`. `witness` is the path of the file that records the last commit, see
     /// [`witness`]. A log that lacks a recorded commit is refused before anything is changed.
+    /// Damaged entries up to the index `spare` are skipped; unless it is 0, the caller must purge them at once.
     pub(crate) fn open<B: StorageBackend>(
         backend: impl Fn() -> Result<B>,
         files: Box<dyn SegmentFiles>,
         keys: DiskKeys,
         syncs: Arc<AtomicU64>,
         witness: Option<&Path>,
+        spare: u64,
     ) -> Result<LogStore> {
         let word = witness.map_or(Ok(Word::Nothing), witness::read)?;
         let found = look(backend()?)?;
         let is_new = found.is_none();
         let mut head = found.unwrap_or_default();
         let list = head.list.clone().unwrap_or_default();
-        let segments = FoundSegments::read(&*files, &list, head.commit, head.table.end().map(|end| end + 1))?;
+        let next_index = head.table.end().map(|end| end + 1);
+        let mut segments = FoundSegments::read(&*files, &list, head.commit, next_index, spare)?;
+        if let Word::Commit(seen) = word
+            && spare > 0
+        {
+            segments.skip_last_commits(seen);
+        }
         head.commit = segments.commit;
         word.check(head.commit, end_of(&head.table))?;
 

@@ -209,15 +209,15 @@ impl Disk for MemDisk {
         };
         let syncs = Arc::new(AtomicU64::new(0));
         let backend = MemBackend { number: REDB, log: file.clone(), epoch, syncs: syncs.clone(), faults };
-        LogStore::open(|| Ok(backend.clone()), Box::new(backend.clone()), self.keys(), syncs, None).map_err(|error| {
-            file.state.lock().open = false;
-            match error {
-                Error::Corrupt(what) => {
-                    Error::LogLost(format!("the log is damaged: {what}; this node must not come back under its id"))
+        LogStore::open(|| Ok(backend.clone()), Box::new(backend.clone()), self.keys(), syncs, None, 0).map_err(
+            |error| {
+                file.state.lock().open = false;
+                match error {
+                    Error::Corrupt(what) => Error::LogLost(format!("the log is damaged: {what}")),
+                    other => other,
                 }
-                other => other,
-            }
-        })
+            },
+        )
     }
 
     fn open_rows(&self, generation: u64, synced_index: u64) -> Result<OpenedRows> {

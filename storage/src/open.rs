@@ -163,10 +163,9 @@ fn new_identity(disk: &dyn Disk, log: &LogStore, expect: &Expect, create: Option
     let snapshots = disk.snapshot_list()?;
     if !generations.is_empty() || !snapshots.is_empty() || log.bounds()?.end().is_some() {
         return Err(Error::LogLost(format!(
-            "the log is missing, but {} row generations and {} snapshots are there: node {} may have promised what it no longer knows, so it must not come back under its id; remove it from the cluster, move the directory aside, and add it again with a new id",
+            "the log is missing, but {} row generations and {} snapshots are there",
             generations.len(),
-            snapshots.len(),
-            expect.node
+            snapshots.len()
         )));
     }
     let Some(create) = create else {
@@ -238,9 +237,7 @@ fn remove_others(disk: &dyn Disk, current: u64) {
 
 fn damaged_identity(error: Error) -> Error {
     match error {
-        Error::Corrupt(what) => Error::LogLost(format!(
-            "the identity in the log is damaged: {what}; this node must not come back under its id: remove it from the cluster, move the directory aside, and add it again with a new id"
-        )),
+        Error::Corrupt(what) => Error::LogLost(format!("the identity in the log is damaged: {what}")),
         Error::NewerFormat { found, known, .. } => Error::NewerFormat { what: "the data directory", found, known },
         other => other,
     }

@@ -2,7 +2,7 @@
 
 use std::{fs, path::Path};
 
-use agora_storage::{Disk, Error, LogOp, LogStore, MemDisk};
+use agora_storage::{Disk, Error, FileDisk, LogOp, LogStore, MemDisk, log::PurgeMark, rows::RowOptions};
 use bytes::Bytes;
 use proptest::{collection::vec, prelude::*};
 use redb::{ReadableDatabase, ReadableTable};
@@ -230,5 +230,49 @@ proptest! {
             disk.crash(writes_left);
         }
         prop_assert_eq!(Model::of(&disk.open_log().unwrap()), model);
+    }
+}
+
+/// Returns a closed log of six entries and an identity. The list counts the first `listed` of them.
+fn six_entries(listed: u64) -> TempDir {
+    let dir = tempfile::tempdir().unwrap();
+    let log = open_in(dir.path()).unwrap();
+    log.use_segments();
+    log.write(vec![LogOp::Identity(identity())]).unwrap();
+    for index in 1..=6 {
+        log.write(vec![append(index, 1)]).unwrap();
+        if index == listed {
+            log.write(vec![LogOp::Vote(vec![1])]).unwrap();
+        }
+    }
+    dir
+}
+
+fn purge_damaged(dir: &Path, index: u64) -> agora_storage::Result<()> {
+    let disk = FileDisk::new(dir, RowOptions::default())?;
+    disk.purge_damaged_log(identity().generation, PurgeMark { index, mark: Vec::new() })
+}
+
+#[test]
+fn a_damaged_entry_is_purged_exactly_if_the_rows_contain_it() {
+    for listed in [0, 3, 6] {
+        for damaged in 1..=6 {
+            for applied in 1..=6 {
+                let dir = six_entries(listed);
+                flip(dir.path(), (damaged as usize - 1) * RECORD_BYTES + 30);
+                let case = format!("{listed} listed, entry {damaged} damaged, {applied} applied");
+
+                let purged = purge_damaged(dir.path(), applied);
+                assert_eq!(purged.is_ok(), damaged <= applied, "{case}: {purged:?}");
+                if purged.is_err() {
+                    assert_lost(dir.path(), "");
+                    continue;
+                }
+
+                let log = open_in(dir.path()).unwrap();
+                log.write(vec![append(7, 1)]).unwrap();
+                assert_eq!(indexes(&log), Vec::from_iter(applied + 1..=7), "{case}");
+            }
+        }
     }
 }
