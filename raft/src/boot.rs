@@ -45,7 +45,7 @@ use crate::transport::network::Network;
 use crate::transport::server::Server;
 use crate::types::{MembershipRecord, log_id};
 use crate::world::{BoxFuture, NetListener, World};
-use crate::{address_sync, disk_watch, first_start, journal, observer, ping};
+use crate::{address_sync, alone, disk_watch, first_start, journal, observer, ping};
 
 /// Pause between two rounds of requests for a snapshot.
 const PULL_PAUSE: Duration = Duration::from_millis(200);
@@ -112,7 +112,18 @@ fn open_directory(
         }
         Boot::Join => Some(NewIdentity { lineage: 0 }),
     };
-    Ok(match agora_storage::open::open(&*world.disk, &expect, create)? {
+    let open = || agora_storage::open::open(&*world.disk, &expect, create);
+    let opened = match open() {
+        Err(lost @ agora_storage::Error::LogLost(_)) if config.seeds.is_empty() => {
+            alone::mend_log(&*world.disk, config.node_id).map_err(|error| {
+                tracing::warn!(%error, "the rows cannot replace what the log has lost");
+                lost
+            })?;
+            open()?
+        }
+        opened => opened?,
+    };
+    Ok(match opened {
         Opened::Ready { log, identity, rows } => Directory { log, identity, rows: Ok(rows) },
         Opened::RowsLost { log, identity, reason, need_index } => {
             Directory { log, identity, rows: Err((reason, need_index)) }
@@ -183,12 +194,20 @@ pub(crate) async fn boot<A: Apply>(
     // Empty or rebuilt rows may be older than those this node has already shown to its clients,
     // which cannot be newer than the end of its log.
     let mut serves_from = LogPosition::default();
+    let mut has_damaged_rows = false;
     let (generation, rows) = match directory.rows {
         Ok(rows) => {
             if rows.applied() == 0 {
                 serves_from = log.durable_end();
             }
             (directory.identity.generation, rows)
+        }
+        Err((reason, need_index)) if alone::is_alone(&config, &log) => {
+            serves_from = log.durable_end();
+            let rows = rebuild_alone(&world, &config, &log, &directory.identity, reason, need_index).await;
+            let (generation, rows) = rows.inspect_err(|_| log.stop())?;
+            has_damaged_rows = generation == directory.identity.generation;
+            (generation, rows)
         }
         Err((reason, need_index)) => {
             serves_from = log.durable_end();
@@ -277,6 +296,7 @@ pub(crate) async fn boot<A: Apply>(
         changing: tokio::sync::Mutex::new(()),
         handing: tokio::sync::Mutex::new(()),
         serves_from,
+        has_damaged_rows,
     });
     core.publish_status();
     let server = Arc::new(Server {
@@ -403,6 +423,37 @@ async fn rebuild_rows(
         }
         tokio::time::sleep(PULL_PAUSE).await;
     }
+}
+
+/// Replaces the rows of a node without peers from its backup, or else opens what is left of them.
+async fn rebuild_alone(
+    world: &World,
+    config: &RaftConfig,
+    log: &LogHandle,
+    identity: &Identity,
+    reason: String,
+    need_index: u64,
+) -> Result<(u64, Arc<dyn Rows>), StartError> {
+    let rebuilt = match config.spare_rows.as_ref() {
+        Some(spare) => {
+            alone::rebuild_rows(&*world.disk, spare, identity, need_index).map_err(|error| error.to_string())
+        }
+        None => Err("there is none".to_owned()),
+    };
+    let (generation, rows, at) = match rebuilt {
+        Ok(rebuilt) => rebuilt,
+        Err(why) => {
+            let reason = format!("{reason}; no backup replaces them: {why}");
+            return what_is_left(world, log, identity, need_index, StartError::RowsLost { reason, need_index }).await;
+        }
+    };
+
+    cut_log(log, at).await.map_err(StartError::Other)?;
+    log.rows_synced(generation, at.index).await.map_err(|error| StartError::Other(error.to_string()))?;
+    // The next start removes what cannot be removed now.
+    let _ = world.disk.remove_rows(identity.generation);
+    tracing::warn!(event = "rows_rebuilt", index = at.index, "rows were rebuilt from the backup and its archive");
+    Ok((generation, rows))
 }
 
 /// Opens the damaged rows if no peer has better ones: a shop that lacks a few rows is better than a

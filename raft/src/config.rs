@@ -6,12 +6,17 @@
 //! `election_max_ms`. The leader's lease is `election_max_ms`, too. With the defaults (heartbeats
 //! every 100 ms, 300–500 ms), the next election begins 0.8–1.0 s after a leader has crashed.
 
+use std::sync::Arc;
 use std::time::Duration;
 
+use agora_storage::rows::Rows;
 use openraft::{SnapshotPolicy, StepDownPolicy};
 use serde::{Deserialize, Serialize};
 
 use crate::error::StartError;
+
+/// Fills empty rows with the newest state of a lineage that is kept elsewhere. It may block for long.
+pub type SpareRows = Arc<dyn Fn(u128, Arc<dyn Rows>) -> Result<(), String> + Send + Sync>;
 
 /// Maximum of `entries_in_flight_max`. More than a few entries in flight make batches smaller
 /// without a gain.
@@ -135,6 +140,8 @@ pub struct RaftConfig {
     /// Time for which a start waits for a peer's snapshot when the rows are lost, in milliseconds.
     /// A node that cannot use what is left of them waits a fifth longer.
     pub rebuild_timeout_ms: u64,
+    /// Replaces the rows of a cluster's only member, if its log cannot.
+    pub spare_rows: Option<SpareRows>,
     /// Time for which the only founding member listens for former peers before it creates the
     /// cluster, in milliseconds.
     pub founder_listen_ms: u64,
@@ -176,6 +183,7 @@ impl Default for RaftConfig {
             trusts_clocks: false,
             transfer_timeout_ms: 3_000,
             rebuild_timeout_ms: 30_000,
+            spare_rows: None,
             founder_listen_ms: 0,
             superseded: None,
         }

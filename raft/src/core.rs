@@ -129,6 +129,8 @@ pub(crate) struct Core {
     /// End of this node's log when its rows were rebuilt or applied again from the beginning; the
     /// default if they were not. Nothing is read from the rows before they have reached it.
     pub(crate) serves_from: LogPosition,
+    /// Whether this node has started alone on rows that nothing could replace. They report no damage themselves.
+    pub(crate) has_damaged_rows: bool,
 }
 
 /// Returns a copy of the engine's latest metrics, so that their channel is not locked.

@@ -28,6 +28,7 @@
 
 mod address_sync;
 mod addresses;
+mod alone;
 mod applied_log;
 mod applier;
 mod apply;
@@ -82,7 +83,7 @@ pub use crate::applier::DIGESTS_MAX;
 pub use crate::apply::{Applied, Apply, ApplyError, Committed, Payload, StateDigest};
 pub use crate::backup::BackupError;
 pub use crate::broken_link::{BrokenLink, is_loopback};
-pub use crate::config::{Boot, Member, RaftConfig};
+pub use crate::config::{Boot, Member, RaftConfig, SpareRows};
 pub use crate::counters::{Counter, Counters, HISTOGRAM_BOUNDS_US, Histogram};
 pub use crate::disk_space::{DiskReport, DiskState, Disks};
 pub use crate::error::{

@@ -207,7 +207,7 @@ pub fn voters_in(backup: &SnapshotHeader) -> Vec<u64> {
     record.configs.into_iter().flatten().collect()
 }
 
-fn members_of(rows: &dyn Rows) -> agora_storage::Result<MembershipRecord> {
+pub(crate) fn members_of(rows: &dyn Rows) -> agora_storage::Result<MembershipRecord> {
     let meta = RowsMeta::read(&*rows.view()?)?;
     if meta.membership.bytes.is_empty() {
         Ok(MembershipRecord::default())

@@ -211,10 +211,9 @@ impl Pulse {
             return (Health::Stalled, "the log or apply thread is stalled with work pending".to_owned());
         }
         if self.damaged.load(Ordering::Acquire) {
-            return (
-                Health::Damaged,
-                "some rows cannot be read; this node rebuilds them when the other nodes can do without it".to_owned(),
-            );
+            let is_alone = self.observed.read().members.nodes.len() == 1;
+            let cure = if is_alone { "" } else { "; this node rebuilds them when the other nodes can do without it" };
+            return (Health::Damaged, format!("some rows cannot be read{cure}"));
         }
         if self.handing_over() {
             return (Health::HandingOver, "leadership is being transferred".to_owned());

@@ -123,7 +123,7 @@ pub(crate) async fn watch_stalls(core: Arc<Core>) {
         // The readable rows are served until the other nodes know of the damage and can do without
         // this node.
         let damage = core.apply.rows().rows().damage();
-        core.pulse.set_damaged(damage.is_some());
+        core.pulse.set_damaged(damage.is_some() || core.has_damaged_rows);
         let since = damage.as_ref().map(|_| *damaged_since.get_or_insert(now));
         let is_told = since.is_some_and(|since| now.saturating_sub(since) >= DAMAGE_TOLD_MS);
         if let Some(damage) = damage.filter(|_| is_told && others_suffice(&core)) {

@@ -119,7 +119,9 @@ fn why_not_ready(status: &Status, serves_from: Option<u64>) -> (Code, Vec<String
     if lag > LAG_ENTRIES_MAX {
         reasons.push(format!("{lag} committed entries are not applied yet, at most {LAG_ENTRIES_MAX} are allowed"));
     }
-    if status.health != Health::Ok {
+    // No other node could take its buyers, and most of its rows are intact.
+    let sells_alone = status.health == Health::Damaged && status.members.len() == 1;
+    if status.health != Health::Ok && !sells_alone {
         let detail = if status.health_detail.is_empty() { "no detail" } else { &status.health_detail };
         reasons.push(format!("{}: {detail}", health_word(status.health)));
     }
