@@ -9,10 +9,12 @@
 //! - **It cannot start**: one line gives the reason.
 //! - **Continuing could do harm**: one line gives the reason, and the exit code is not 0. A panic
 //!   is of this kind: it is a bug, and the other nodes continue.
+//!
+//! After a full disk, and after damage on a node without peers, it [starts again](failure) by itself.
 
 use std::{
-    future::Future, io::Read, os::unix::fs::PermissionsExt, path::Path, pin::pin, process, sync::Arc, thread,
-    time::Duration,
+    cell::Cell, future::Future, io::Read, os::unix::fs::PermissionsExt, path::Path, pin::pin, process, sync::Arc,
+    thread, time::Duration,
 };
 
 use agora_actors::{Shop, ShopConfig};
@@ -20,6 +22,7 @@ use agora_api::{ApiConfig, ApiState, ConfigFinding, HttpListeners, Https};
 use agora_raft::{Boot, FENCED, Member, RaftConfig, SECOND_SHOP, World};
 use agora_storage::{disk::FileDisk, rows::RowOptions};
 use anyhow::{Context, anyhow};
+use futures_util::FutureExt;
 use tokio::{sync::oneshot, time::timeout};
 
 use crate::{
@@ -31,15 +34,22 @@ use crate::{
     recovery::backup,
     rehearsal,
     running::{
-        archived_shop, fence, guard::InspectedFile, later_voters, limits::OpenFiles, media, peer_mark,
-        ports::BoundPorts, reload::RunningConfig,
+        alone, archived_shop,
+        failure::{self, DamagedRows},
+        fence,
+        guard::InspectedFile,
+        later_voters,
+        limits::OpenFiles,
+        media, peer_mark,
+        ports::BoundPorts,
+        reload::RunningConfig,
     },
     setup::new_shop,
     terminal::{
         signals::{Signal, Signals},
         stderr,
     },
-    tls::NodeTls,
+    tls::{self, NodeTls},
 };
 
 /// Time that requests in flight have to finish before leadership is transferred. Long polls may
@@ -52,10 +62,15 @@ const REPORT_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Runs the node. Returns when it has stopped. `prepare` runs before the data directory is opened.
 pub fn run(args: &StartArgs, prepare: fn(&Config) -> anyhow::Result<()>) -> anyhow::Result<()> {
-    let (mut config, tls, findings) = InspectedFile::read(&args.config).admit()?;
+    let mut file = InspectedFile::read(&args.config);
+    if file.loaded.is_err() && tls::replace_lost_authority(&args.config)? {
+        file = InspectedFile::read(&args.config);
+    }
+    let (mut config, tls, findings) = file.admit()?;
     fence::check(&config)?;
     peer_mark::check(&config)?;
     archived_shop::check(&config)?;
+    failure::wait_for_room(&config);
     prepare(&config)?;
     logs::start(&config);
     abort_on_panic();
@@ -76,18 +91,21 @@ pub fn run(args: &StartArgs, prepare: fn(&Config) -> anyhow::Result<()>) -> anyh
         .enable_all()
         .build()
         .context("cannot start the runtime")?;
+    let is_told_to_stop = Cell::new(false);
     let ended = runtime.block_on(async {
         let tls = Arc::new(tls);
         let running = RunningConfig::new(&config, tls.clone());
         let stop = stop_signal(args.exit_with_stdin, running.clone())?;
+        let stop = stop.inspect(|_| is_told_to_stop.set(true));
         tls.watch();
         node(&config, tls, files, args, running, stop).await
     });
+    let ended = ended.map_err(|error| alone::advise_restore(&config, error));
     logs::finish(&ended);
     // Everything that must be kept is durable, and after a fatal error no task can be trusted. The
     // process therefore exits at once, without waking tasks only to drop them.
     std::mem::forget(runtime);
-    ended
+    if is_told_to_stop.get() { ended } else { ended.map_err(|error| failure::handle(&config, args, error)) }
 }
 
 /// Runs one of several nodes in this process, without TLS, logs and signals, until the process exits.
@@ -136,7 +154,8 @@ async fn node(
         }
     };
     let shop = started.with_context(|| cannot_start(config))?;
-    peer_mark::watch(config, &shop);
+    failure::forget_reason(config);
+    peer_mark::watch(config, &shop, args.greets);
     later_voters::watch(config, &shop);
     let listeners = ports.listen()?;
     tracing::info!(
@@ -195,7 +214,7 @@ async fn serve(
     if args.greets {
         tokio::select! {
             greeted = new_shop::greet(config, &state, args.origin.clone()) => greeted?,
-            reason = shop.cluster().fatal() => return Err(fatal(config, &reason)),
+            reason = shop.cluster().fatal() => return Err(fatal(config, &shop, &reason)),
         }
     }
     let mut promotion = agora_api::watch_promotion(&state);
@@ -212,12 +231,17 @@ async fn serve(
         }
         why
     };
+    let mut damaged = None;
     let why = tokio::select! {
         why = stop => why,
+        found = DamagedRows::found(config, &shop) => {
+            damaged = Some(found);
+            "the rows are damaged"
+        }
         Ok(()) = promotion.changed() => "this standby is being promoted",
-        reason = shop.cluster().fatal() => return Err(fatal(config, &reason)),
+        reason = shop.cluster().fatal() => return Err(fatal(config, &shop, &reason)),
         () = agora_api::await_removal(&state) => return Err(fence::set_removed(config)),
-        ended = &mut api => return Err(fatal(config, &format!("the HTTP server ended by itself: {ended:?}"))),
+        ended = &mut api => return Err(fatal(config, &shop, &format!("the HTTP server ended by itself: {ended:?}"))),
     };
     tracing::info!(why, "stopping");
     logs::stopping();
@@ -230,12 +254,15 @@ async fn serve(
         reason = shop.cluster().fatal() => Some(reason),
     };
     if let Some(reason) = fatal_meanwhile {
-        return Err(fatal(config, &reason));
+        return Err(fatal(config, &shop, &reason));
     }
     if !quiet && timeout(CLOSE_TIMEOUT, &mut api).await.is_err() {
         tracing::warn!("some requests did not finish in time; closing their connections");
     }
     tracing::info!("stopped");
+    if let Some(damaged) = damaged {
+        return Err(damaged.into());
+    }
     let promoted = promotion.borrow().clone();
     promoted.map_or(Ok(()), |own| fence::restart_promoted(config, &own))
 }
@@ -250,12 +277,22 @@ async fn leave_balancer(api: &ApiState, delay: Duration) {
 }
 
 /// Returns the error for a fatal `reason`, with advice for the operator.
-fn fatal(config: &Config, reason: &str) -> anyhow::Error {
+fn fatal(config: &Config, shop: &Shop, reason: &str) -> anyhow::Error {
     if reason == FENCED {
         return fence::set(config);
     }
     if reason.starts_with(SECOND_SHOP) {
         return fence::set_second_shop(config, reason);
+    }
+    if let Some(damaged) = DamagedRows::of(config, shop) {
+        return damaged.into();
+    }
+    if peer_mark::is_alone(config) {
+        let restore = alone::restore_command(config);
+        return anyhow!(
+            "node {} must stop: {reason} (if starting it again does not help, run `{restore}`)",
+            config.node_id
+        );
     }
     anyhow!(
         "node {} must stop: {reason} (if starting it again does not help, remove it from the cluster and add a new one)",
@@ -377,6 +414,7 @@ fn raft_config(config: &Config) -> RaftConfig {
         free_bytes_warning: config.storage.free_bytes_warning,
         founder_listen_ms: peer_mark::listen_ms(config),
         superseded: fence::superseded(config),
+        spare_rows: alone::spare_rows(config),
         // A copy is only read, and asks no witness.
         trusts_clocks: config.operation.trusts_clocks || config.backup.is_copy,
         ..RaftConfig::default()

@@ -16,9 +16,11 @@ use clap::{ArgMatches, CommandFactory};
 use rustix::process::geteuid;
 
 use super::Cli;
-use crate::{config::moved::has_moved, terminal::stderr};
+use crate::{
+    config::{SERVICE_FILE, moved::has_moved},
+    terminal::stderr,
+};
 
-const INSTALLED: &str = "/etc/agora/node.toml";
 /// The files of `agora run` and `agora dev`, relative to the working directory.
 const IN_FOLDER: [&str; 3] = ["shop.toml", "agora-shop/shop.toml", "agora-data/n1.toml"];
 /// Commands that replace data, or add invented data.
@@ -38,17 +40,18 @@ pub fn add_to(words: Vec<OsString>) -> anyhow::Result<Vec<OsString>> {
 
     let file = match std::env::var_os("AGORA_CONFIG") {
         Some(named) => (!named.is_empty()).then(|| PathBuf::from(named)),
-        None => find(Path::new("."), Path::new(INSTALLED))?,
+        None => find(Path::new("."), Path::new(SERVICE_FILE))?,
     };
     let Some(file) = file else { return Ok(words) };
 
-    let is_root_in_service = file == Path::new(INSTALLED) && geteuid().is_root();
+    let is_root_in_service = file == Path::new(SERVICE_FILE) && geteuid().is_root();
     if is_root_in_service && purpose == ConfigPurpose::OpenData {
         bail!("root would leave files that the service cannot open: run the command with `sudo -u agora`");
     }
 
     if file.is_relative() {
-        let other = if is_denied(Path::new(INSTALLED)) { "; a shop in /etc/agora needs `sudo -u agora`" } else { "" };
+        let other =
+            if is_denied(Path::new(SERVICE_FILE)) { "; a shop in /etc/agora needs `sudo -u agora`" } else { "" };
         stderr::say(&format!("note: using {}{other}", file.display()));
     }
     Ok(with_config(words, &file))
@@ -66,7 +69,7 @@ fn with_config(mut words: Vec<OsString>, file: &Path) -> Vec<OsString> {
 /// Returns nothing if the command line takes no default. `has_endpoints` is about the environment.
 fn purpose_of_default(words: &[OsString], has_endpoints: bool) -> Option<ConfigPurpose> {
     // This fails if the command has no such option, or if it is given already.
-    let trial = Cli::command().try_get_matches_from(with_config(words.to_vec(), Path::new(INSTALLED)));
+    let trial = Cli::command().try_get_matches_from(with_config(words.to_vec(), Path::new(SERVICE_FILE)));
     let mut options = trial.as_ref().ok()?;
 
     let mut command = Vec::new();

@@ -45,6 +45,7 @@ pub use telemetry::{IngestAddress, LogFileSettings, TelemetrySettings};
 pub use tls::{IssuerSettings, PortTls, TlsSettings};
 use values::EffectiveValues;
 
+pub const SERVICE_FILE: &str = "/etc/agora/node.toml";
 /// Placeholder for secrets in the example files. It is rejected.
 pub const PLACEHOLDER: &str = "run-agora-init-to-make-this-secret";
 
@@ -339,6 +340,10 @@ impl Config {
                 Err(ConfigError { path: path.to_owned(), problems, values })
             }
         }
+    }
+
+    pub fn is_service(&self) -> bool {
+        self.path == Path::new(SERVICE_FILE)
     }
 
     /// Returns this node's entry in `members`, or `None` for a node that joins later.

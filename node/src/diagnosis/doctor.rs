@@ -207,7 +207,8 @@ fn of_quorum(statuses: &[&ClusterStatus]) -> Option<Finding> {
     let last_resort = if newest.role == "learner" {
         "promote it with `agora standby promote`: deploy/docs/standby.md"
     } else {
-        "stop it, and run `agora recover --config /etc/agora/node.toml` on its host: deploy/docs/restore.md#last-resort"
+        "stop it, and run `sudo -u agora agora recover --config /etc/agora/node.toml` on its host: \
+         deploy/docs/restore.md#last-resort"
     };
     let advice = format!(
         "Start the other nodes, or repair the network between them. That loses nothing.\n\
@@ -290,6 +291,9 @@ fn of_config(config: &NodeConfiguration) -> Vec<Finding> {
         let level = if one.level == ERROR { ERROR } else { WARNING };
         finding(level, &one.check, &one.message, "")
     });
+    // Without these keys, the ports for buyers are closed, or have no certificate.
+    let keeps_buyers_out = config.needs_restart.iter().any(|key| key == "http.public" || key == "acme.domains");
+    let restart_level = if keeps_buyers_out { ERROR } else { WARNING };
     let pending = [
         (
             ERROR,
@@ -297,7 +301,12 @@ fn of_config(config: &NodeConfiguration) -> Vec<Finding> {
             &config.reload_problems,
             "The node would not start with this file. Correct it, and run `agora config reload`.",
         ),
-        (WARNING, "needs_restart", &config.needs_restart, "Restart one node after the other to apply these keys."),
+        (
+            restart_level,
+            "needs_restart",
+            &config.needs_restart,
+            "Restart one node after the other to apply these keys.",
+        ),
     ];
     let pending = pending.map(|(level, name, items, advice)| finding(level, name, &items.join(", "), advice));
     let lacks_store = config.values.iter().any(|one| one.key == "backup.store" && one.value == "node");
@@ -344,6 +353,12 @@ mod tests {
         let with = |store: &str| json!({"profile": "production", "values": [{"key": "backup.store", "value": store}]});
         assert_eq!(of_config(&typed(&with("node")).unwrap())[0].check, "backups");
         assert!(of_config(&typed(&with("s3")).unwrap()).is_empty() && of_proxy(&typed(&json!({})).unwrap()).is_none());
+    }
+
+    #[test]
+    fn a_restart_that_buyers_wait_for_is_an_error() {
+        let level = |key: &str| of_config(&typed(&json!({"needs_restart": [key]})).unwrap())[0].level;
+        assert_eq!([level("acme.domains"), level("raft.heartbeat_ms")], [ERROR, WARNING]);
     }
 
     #[test]

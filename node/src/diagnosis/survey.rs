@@ -12,6 +12,7 @@ use crate::{
     cli::ClusterAccess,
     config::Config,
     operation::access::{address, resolve_admin, resolve_admin_in},
+    running::failure,
     terminal::output::typed,
 };
 
@@ -85,6 +86,9 @@ impl Survey {
             }
         }
         let Some(newest) = given.values().max_by_key(|node| node.status.applied_index) else {
+            if let Some(reason) = loaded.filter(|_| access.endpoints.is_empty()).and_then(failure::reason) {
+                anyhow::bail!("the node of this host does not run: {reason}");
+            }
             anyhow::bail!(
                 "no node returns its status: {}; check the addresses and the admin key, then `systemctl status agora` \
                  and `agora config check` on each host; to ask a node that was added later, give it in --endpoints",

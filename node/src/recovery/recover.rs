@@ -32,6 +32,7 @@ use crate::{
         neighbours,
         restore::{aside_text, now_ms, open_home, say, succeed, time_text},
     },
+    running::alone,
     setup::init,
 };
 
@@ -55,7 +56,7 @@ pub fn run(args: &RecoverArgs) -> anyhow::Result<()> {
     ensure!(config.data_dir.exists(), "{place} does not exist: run this on the host of a survivor");
     let home = open_home(&config)?;
     ensure!(config.data_dir.join("log.redb").exists(), "{place} contains no node: run this on the host of a survivor");
-    let log = home.open_log()?;
+    let log = home.open_log().map_err(|error| alone::advise_start(&config, error.into()))?;
     let identity = log.identity()?.with_context(|| format!("{place} contains no node"))?;
     ensure!(
         identity.node == config.node_id && identity.cluster == config.cluster,
@@ -79,7 +80,7 @@ pub fn run(args: &RecoverArgs) -> anyhow::Result<()> {
     let lineage = u128::from_str_radix(&init::random_hex(16)?, 16)?.max(1);
     let aside = continue_alone(&config, &home, &log, &identity, own, lineage)?;
     say(&format!(
-        "node {} is now a cluster of one: start it, then add nodes with new ids (`agora cluster add`)\n{}",
+        "node {} is now a cluster of one: start it, then add hosts with `agora cluster invite`\n{}",
         own.id,
         aside_text(aside.as_deref())
     ));

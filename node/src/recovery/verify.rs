@@ -9,7 +9,14 @@ use agora_storage::{Disk, FileDisk, OpenedRows, Rows, scrub};
 use anyhow::{Context, bail};
 use serde_json::json;
 
-use crate::{cli::VerifyArgs, config::Config, operation::keys, start, terminal::output};
+use crate::{
+    cli::VerifyArgs,
+    config::Config,
+    operation::keys,
+    running::{alone, peer_mark},
+    start,
+    terminal::output,
+};
 
 /// Runs the command. An error says what was found and what to do. Scripts check the exit code.
 pub fn run(args: &VerifyArgs) -> anyhow::Result<()> {
@@ -26,14 +33,19 @@ pub fn with_stopped_rows(config: &Config, read: impl FnOnce(&dyn Rows) -> anyhow
     let disk =
         FileDisk::new(&config.data_dir, start::row_options(config)).with_context(|| format!("cannot open {place}"))?;
     keys::unlock(&disk, config).with_context(|| format!("cannot open {place}"))?;
-    let identity = disk.open_log()?.identity()?;
+    let identity = disk.open_log().map_err(|error| alone::advise_start(config, error.into()))?.identity()?;
     let identity = identity.with_context(|| {
         format!("{place} contains no node: name the configuration of a node that ran on this machine")
     })?;
     let rows = match disk.open_rows(identity.generation, identity.synced_index)? {
         OpenedRows::Ready(rows) => rows,
         OpenedRows::Lost { reason } => {
-            bail!("the rows in {place} cannot be used ({reason}): start the node, it fetches them from another")
+            let advice = if peer_mark::is_alone(config) {
+                &alone::start_again(config)
+            } else {
+                "start the node, it fetches them from another"
+            };
+            bail!("the rows in {place} cannot be used ({reason}): {advice}")
         }
     };
     read(rows.as_ref())
@@ -42,6 +54,9 @@ pub fn with_stopped_rows(config: &Config, read: impl FnOnce(&dyn Rows) -> anyhow
 fn compare(args: &VerifyArgs, config: &Config, rows: &dyn Rows) -> anyhow::Result<()> {
     let place = config.data_dir.display();
     let report = scrub::verify(rows.view()?.as_ref()).with_context(|| {
+        if peer_mark::is_alone(config) {
+            return format!("{place}: {}", alone::start_again(config));
+        }
         format!("{place}: remove the directory and let the node join anew under a new id, or stop trusting the others")
     })?;
     let text = if args.json {

@@ -7,6 +7,7 @@
 
 use std::{
     env,
+    ffi::OsString,
     fs::{self, File},
     io::{self, Write},
     os::unix::process::CommandExt,
@@ -102,12 +103,17 @@ fn fenced(config: &Config) -> anyhow::Error {
 /// releases all files. It keeps its id, so no process manager is needed. Returns only after a failure.
 pub fn restart_promoted(config: &Config, own: &Member) -> anyhow::Result<()> {
     write(&config.data_dir, PROMOTED_FILE, &serde_json::to_vec(own)?).context("cannot store the promotion")?;
+    Err(restart(env::args_os().skip(1).collect(), &[]))
+        .context("cannot restart: start this node to complete its promotion")
+}
+
+/// Replaces the process with a new start of this program. Returns only after a failure.
+pub fn restart(words: Vec<OsString>, variables: &[(&str, &str)]) -> io::Error {
     logs::flush();
     stderr::flush();
     // The file of this program may have been replaced since it was started.
     let program = env::current_exe().ok().filter(|path| path.exists()).unwrap_or_else(|| "/proc/self/exe".into());
-    let error = Command::new(program).args(env::args_os().skip(1)).exec();
-    Err(error).context("cannot restart: start this node to complete its promotion")
+    Command::new(program).args(words).envs(variables.iter().copied()).exec()
 }
 
 /// Returns this node as a member if its promotion is stored and not completed.

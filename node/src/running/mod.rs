@@ -1,7 +1,9 @@
 //! The parts of a running node that belong to its process. [`crate::start`] connects them.
 
+pub mod alone;
 pub mod archived_shop;
 pub mod exposed_keys;
+pub mod failure;
 pub mod fence;
 pub mod guard;
 pub mod later_voters;

@@ -138,6 +138,7 @@ fn continue_takeover(takeover: &Takeover, found: Option<&Path>, args: &HostArgs)
 /// Without a change, the file and a running service are left alone.
 fn change_installed(args: &HostArgs) -> anyhow::Result<()> {
     let file = SERVICE.config();
+    tls::replace_lost_authority(&file)?;
     let config = Config::load(&file)?;
     let is_running = systemd::is_active();
     let change = HostChange::check(args, &config, &fs::read_to_string(&file)?, is_running)?;

@@ -23,7 +23,7 @@ pub use self::{
     authority::Authority,
     client::{client, pinned_client},
     issuer::pin,
-    preparation::{CA_FILE, CA_KEY_FILE, can_prepare, prepare, write_authority},
+    preparation::{CA_FILE, CA_KEY_FILE, can_prepare, prepare, replace_lost_authority, write_authority},
 };
 use self::{http::HttpTls, peers::PeerNet, public::PublicTls};
 use crate::config::{AcmeSettings, TlsSettings};

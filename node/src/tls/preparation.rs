@@ -3,11 +3,13 @@
 use std::{fs, path::Path};
 
 use agora_raft::is_loopback;
+use anyhow::Context;
 
 use super::authority::Authority;
 use crate::{
     config::{Config, private_file, write::with_keys},
-    running::{later_voters, peer_mark, routes},
+    running::{peer_mark, routes},
+    terminal::stderr,
 };
 
 pub const CA_KEY_FILE: &str = "cluster-ca.key";
@@ -16,11 +18,8 @@ pub const CA_FILE: &str = "cluster-ca.crt";
 
 /// Whether no other node can depend on how this one speaks.
 pub fn can_prepare(config: &Config) -> bool {
-    let is_only_founder = config.members.len() == 1 && config.own_member().is_some();
-    let may_have_peers = !is_loopback(&config.peer_listen.to_string())
-        || peer_mark::is_set(config)
-        || !later_voters::read(config).is_empty();
-    is_only_founder && !may_have_peers && !config.tls.encrypts_peers() && !config.tls.encrypts_http()
+    let is_unreachable = is_loopback(&config.peer_listen.to_string());
+    peer_mark::is_alone(config) && is_unreachable && !config.tls.encrypts_peers() && !config.tls.encrypts_http()
 }
 
 /// Gives a stopped node a CA, and opens its inner ports with TLS. Does nothing unless [`can_prepare`].
@@ -43,6 +42,26 @@ pub fn prepare(file: &Path) -> anyhow::Result<()> {
 
     write_authority(file, &Authority::new()?)?;
     private_file::replace(file, &text)
+}
+
+fn has_lost_authority(config: &Config) -> bool {
+    let own_key = config.path.with_file_name(CA_KEY_FILE);
+    let uses_own_key = config.tls.issuer.as_ref().is_some_and(|issuer| issuer.ca_key == own_key);
+    uses_own_key && peer_mark::is_alone(config) && own_key.try_exists().is_ok_and(|exists| !exists)
+}
+
+/// Gives a node without peers a new CA if it has lost that of [`prepare`]. Returns whether it did.
+pub fn replace_lost_authority(file: &Path) -> anyhow::Result<bool> {
+    if !Config::load_access(file).is_some_and(|config| has_lost_authority(&config)) {
+        return Ok(false);
+    }
+
+    let advice = "for the service, `sudo agora service install` makes one";
+    write_authority(file, &Authority::new()?).with_context(|| format!("{CA_KEY_FILE} is lost; {advice}"))?;
+    stderr::say(&format!(
+        "warning: {CA_KEY_FILE} was lost, so this node has a new CA: programs need the new {CA_FILE}"
+    ));
+    Ok(true)
 }
 
 /// Writes the CA beside a configuration.
@@ -75,6 +94,10 @@ mod tests {
             assert_eq!(Config::load(&file).unwrap().peer_listen.is_wildcard(), nodes == 1);
             assert!(!tls.can_serve_https(), "buyers never get the private certificate");
             assert_eq!(prepared().ca_key(), tls.ca_key());
+
+            let was_lost = fs::remove_file(dir.path().join(CA_KEY_FILE)).is_ok();
+            replace_lost_authority(&file).unwrap();
+            assert_eq!((was_lost, prepared().ca_key() != tls.ca_key()), (nodes == 1, nodes == 1));
         }
     }
 }

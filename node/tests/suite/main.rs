@@ -1,5 +1,6 @@
 //! The binary `agora`, started as a process.
 
+mod alone;
 mod archived_shop;
 mod backup_stores;
 mod cli;
