@@ -12,7 +12,7 @@ use agora_api_base::{
         reply::{Marks, refuse},
     },
     state::ApiState,
-    web::header_value,
+    web,
 };
 use axum::{
     Router,
@@ -22,7 +22,7 @@ use axum::{
 };
 use http::{
     HeaderMap, HeaderName, HeaderValue, Method, StatusCode,
-    header::{ACCEPT, AUTHORIZATION, HOST, LOCATION, STRICT_TRANSPORT_SECURITY},
+    header::{ACCEPT, AUTHORIZATION, HOST, STRICT_TRANSPORT_SECURITY},
     uri::Authority,
 };
 use tower::ServiceExt;
@@ -82,7 +82,7 @@ fn explain(api: &ApiState, request: &Request) -> Response {
         && headers.get(ACCEPT).and_then(|types| types.to_str().ok()).is_some_and(|types| types.contains("text/html"));
     if let Some(host) = host(headers).filter(|_| is_browser) {
         let path = request.uri().path_and_query().map_or("/", |path| path.as_str());
-        return sent_to(StatusCode::TEMPORARY_REDIRECT, &format!("https://{host}{path}"));
+        return web::redirect(StatusCode::TEMPORARY_REDIRECT, &format!("https://{host}{path}"));
     }
     https_only(api, request)
 }
@@ -110,11 +110,7 @@ fn redirect(api: &ApiState, request: &Request) -> Response {
         443 => format!("https://{}{path}", host.host()),
         port => format!("https://{}:{port}{path}", host.host()),
     };
-    sent_to(StatusCode::PERMANENT_REDIRECT, &target)
-}
-
-fn sent_to(status: StatusCode, address: &str) -> Response {
-    (status, header_value(address).map(|address| [(LOCATION, address)]), ()).into_response()
+    web::redirect(StatusCode::PERMANENT_REDIRECT, &target)
 }
 
 /// Returns the port for a client that has spoken plain HTTP to the port `used`. Behind a balancer or

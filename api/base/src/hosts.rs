@@ -4,7 +4,7 @@ use agora_domain::document::{CodedRefusal, RefusalCode};
 use axum::{extract::Request, response::Response};
 use http::{
     HeaderMap, StatusCode,
-    header::{HOST, LOCATION, ORIGIN},
+    header::{HOST, ORIGIN},
 };
 use serde_json::json;
 
@@ -12,7 +12,7 @@ use crate::{
     cors::CrossOrigin,
     response::problem::{ApiResult, Problem},
     state::ApiState,
-    web::{header_value, respond},
+    web,
 };
 
 /// Returns the console's own origin. A copy from a backup runs at another address, so it has none.
@@ -59,11 +59,7 @@ fn target(request: &Request) -> &str {
 }
 
 fn redirect(address: &str) -> Response {
-    let mut response = respond(StatusCode::TEMPORARY_REDIRECT, "this page has another address\n".into());
-    if let Some(address) = header_value(address) {
-        response.headers_mut().insert(LOCATION, address);
-    }
-    response
+    web::redirect(StatusCode::TEMPORARY_REDIRECT, address)
 }
 
 /// Returns `None` if the response needs no headers for other sites. One that `is_public` needs `Vary` even

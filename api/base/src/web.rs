@@ -10,12 +10,14 @@ use http::{
     HeaderMap, HeaderValue, Method, StatusCode,
     header::{
         ACCEPT_ENCODING, ALLOW, CACHE_CONTROL, CONTENT_ENCODING, CONTENT_SECURITY_POLICY, CONTENT_TYPE, ETAG, HOST,
-        HeaderName, IF_NONE_MATCH, REFERRER_POLICY, VARY, X_CONTENT_TYPE_OPTIONS, X_FRAME_OPTIONS,
+        HeaderName, IF_NONE_MATCH, LOCATION, REFERRER_POLICY, VARY, X_CONTENT_TYPE_OPTIONS, X_FRAME_OPTIONS,
     },
 };
 
-pub use crate::response::reply::header_value;
-use crate::response::{problem::ApiResult, reply::Reply};
+use crate::response::{
+    problem::ApiResult,
+    reply::{Reply, header_value},
+};
 
 /// Sizes of JSON that are worth compressing, and take at most a few milliseconds.
 const PACKED_BYTES: Range<usize> = 1_024..256 * 1_024;
@@ -215,6 +217,12 @@ pub fn respond(status: StatusCode, body: Body) -> Response {
     for (name, value) in HEADERS {
         headers.insert(name, HeaderValue::from_static(value));
     }
+    response
+}
+
+pub fn redirect(status: StatusCode, address: &str) -> Response {
+    let mut response = respond(status, "this page has another address\n".into());
+    response.headers_mut().extend(header_value(address).map(|address| (LOCATION, address)));
     response
 }
 

@@ -5,7 +5,7 @@ use std::{net::IpAddr, time::Duration};
 use agora_api_base::{
     access::shop_pass::{self, PASS_COOKIE_START},
     request::{body, query::Query},
-    response::problem::ApiResult,
+    response::{problem::ApiResult, reply::header_value},
     state::ApiState,
     web,
 };
@@ -13,7 +13,7 @@ use agora_domain::shop::{OpeningMode, OpeningSettings, WebLink};
 use axum::{body::Body, response::Response};
 use http::{
     HeaderValue, StatusCode,
-    header::{CACHE_CONTROL, LOCATION, SET_COOKIE},
+    header::{CACHE_CONTROL, SET_COOKIE},
 };
 use maud::{Html, html};
 
@@ -70,17 +70,18 @@ pub async fn knock(api: &ApiState, visit: &Visit, form: Option<Body>, network: O
 }
 
 fn admitted(visit: &Visit, next: &WebLink, pass: &str, age_s: u64) -> Knock {
-    Knock::Admitted(Box::new(redirect_with_cookie(visit, next.encoded(), &format!("{PASS_COOKIE_START}{pass}"), age_s)))
+    Knock::Admitted(Box::new(redirect_with_cookie(
+        visit,
+        &next.encoded(),
+        &format!("{PASS_COOKIE_START}{pass}"),
+        age_s,
+    )))
 }
 
-pub fn redirect_with_cookie(visit: &Visit, next: String, cookie: &str, age_s: u64) -> Response {
+pub fn redirect_with_cookie(visit: &Visit, next: &str, cookie: &str, age_s: u64) -> Response {
     let cookie = visit.cookie(cookie, age_s);
-    let mut response = uncached(web::respond(StatusCode::SEE_OTHER, Body::empty()));
-    for (name, value) in [(LOCATION, next), (SET_COOKIE, cookie)] {
-        if let Some(value) = web::header_value(&value) {
-            response.headers_mut().insert(name, value);
-        }
-    }
+    let mut response = uncached(web::redirect(StatusCode::SEE_OTHER, next));
+    response.headers_mut().extend(header_value(&cookie).map(|cookie| (SET_COOKIE, cookie)));
     response
 }
 

@@ -102,8 +102,7 @@ use axum::{
 use http::{
     HeaderMap, HeaderValue, Method, StatusCode,
     header::{
-        ACCEPT, AUTHORIZATION, CACHE_CONTROL, CONTENT_LANGUAGE, CONTENT_SECURITY_POLICY, LOCATION, RETRY_AFTER,
-        SET_COOKIE, VARY,
+        ACCEPT, AUTHORIZATION, CACHE_CONTROL, CONTENT_LANGUAGE, CONTENT_SECURITY_POLICY, RETRY_AFTER, SET_COOKIE, VARY,
     },
 };
 use maud::{Html, html};
@@ -688,9 +687,5 @@ fn cached(mut response: Response) -> Response {
 /// Redirects to the current address. A category may get its old name back, so this is not kept for
 /// long.
 fn moved(address: &str) -> Response {
-    let mut response = cached(web::respond(StatusCode::MOVED_PERMANENTLY, "this page has another address\n".into()));
-    if let Some(address) = web::header_value(address) {
-        response.headers_mut().insert(LOCATION, address);
-    }
-    response
+    cached(web::redirect(StatusCode::MOVED_PERMANENTLY, address))
 }

@@ -9,9 +9,9 @@ use std::sync::Arc;
 use agora_actors::ShopRules;
 use agora_api_base::{
     hosts,
-    response::problem::ApiResult,
+    response::{problem::ApiResult, reply::header_value},
     state::ApiState,
-    web::{header_value, serve_text},
+    web::serve_text,
 };
 use agora_domain::{Uid, shop::ShopScript};
 use axum::{extract::Request, response::Response};

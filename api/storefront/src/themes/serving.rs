@@ -135,7 +135,7 @@ pub fn switch_preview(api: &ApiState, visit: &Visit) -> Option<Response> {
     let (token, age_s) = previewed(api, &token).map_or(("", 0), |(_, age_s)| (token.as_str(), age_s));
     let pass = visit.preview_token();
     let next = visit.link("/", pass.as_deref().map(|pass| ("preview_token", pass)).as_slice());
-    Some(redirect_with_cookie(visit, next, &format!("{COOKIE_START}{token}"), age_s))
+    Some(redirect_with_cookie(visit, &next, &format!("{COOKIE_START}{token}"), age_s))
 }
 
 fn chosen(api: &ApiState, visit: &Visit, rows: &ReadView) -> ApiResult<PageTheme> {
