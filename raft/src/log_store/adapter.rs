@@ -153,8 +153,7 @@ impl RaftLogReader<TypeConfig> for LogAdapter {
     {
         // The engine collects the whole range before it applies any entry. After a restart, that may be too much for
         // the memory, so it gets no contents. The machine reads them when it needs them.
-        let (reader, range) = (self.clone(), self.clip(range));
-        let pieces = stream::unfold(Some((reader, range)), |state| async move {
+        let pieces = stream::unfold(Some((self.clone(), self.clip(range))), |state| async move {
             let (reader, rest) = state?;
             if rest.is_empty() {
                 return None;

@@ -79,7 +79,8 @@ async fn an_international_domain_is_sent_in_ascii() {
 #[tokio::test]
 async fn a_private_domain_may_have_an_underscore() {
     let mut server = FakeMailServer::start(MailSecurity::None);
-    let [shop, ada] = ["shop@mail_relay.corp", "ada@front_office.corp"];
+    let shop = "shop@mail_relay.corp";
+    let ada = "ada@front_office.corp";
     relay(&server, &[("from_address", shop), ("reply_to", shop)]).send(&to(ada), NOW_MS).await.unwrap();
 
     let mail = server.mails.try_recv().unwrap();

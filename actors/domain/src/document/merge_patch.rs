@@ -12,8 +12,8 @@ use serde_json::{
 /// and written by its kind before it is stored.
 pub(super) fn merge_patch(content: &str, patch: &str) -> Result<Box<str>> {
     // `RawValue` refuses a name of its own, which a merchant may choose too, so that is changed meanwhile.
-    let [content, patch] = [content, patch].map(|text| text.replace("$serde_json::", "$$serde_json::"));
-    let merged = merge(&content, &serde_json::from_str(&patch)?)?;
+    let escaped = |text: &str| text.replace("$serde_json::", "$$serde_json::");
+    let merged = merge(&escaped(content), &serde_json::from_str(&escaped(patch))?)?;
     Ok(merged.get().replace("$$serde_json::", "$serde_json::").into())
 }
 
