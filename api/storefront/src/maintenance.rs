@@ -17,7 +17,8 @@ pub struct MaintenanceNotice {
 impl MaintenanceNotice {
     /// Reads no rows.
     pub fn current(api: &ApiState) -> Option<Self> {
-        let (plan, now_ms) = (api.shop.maintenance(), api.shop.now_ms());
+        let plan = api.shop.maintenance();
+        let now_ms = api.shop.now_ms();
         let next = plan.planned(now_ms).next().filter(|next| next.starts_at.ms() - now_ms <= ANNOUNCED_MS);
         Some(Self { window: plan.active(now_ms).or(next)?.clone(), now_ms })
     }

@@ -111,7 +111,8 @@ fn mark(api: &ApiState, key: &RingKey, holder: &impl LinkHolder, purpose: LinkPu
 
 fn token(api: &ApiState, person: Uid, holder: &impl LinkHolder, purpose: LinkPurpose, for_ms: i64) -> Option<String> {
     let keys = api.config.keyring.keys();
-    let (mark, expires_ms) = (mark(api, keys.in_use(), holder, purpose)?, api.shop.now_ms() + for_ms);
+    let mark = mark(api, keys.in_use(), holder, purpose)?;
+    let expires_ms = api.shop.now_ms() + for_ms;
     Some(LinkToken { person, mark, expires_ms }.text(keys.in_use()))
 }
 

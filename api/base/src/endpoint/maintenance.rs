@@ -40,7 +40,8 @@ pub(super) fn admit_replay(api: &ApiState, key_hashes: Vec<u128>) -> BoxFuture<'
     Box::pin(async move {
         let is_replay = is_decided(api, key_hashes, Consistency::Linearizable).await?;
         // After that read, this node knows whether the window was ended.
-        let (plan, now_ms) = (api.shop.maintenance(), api.shop.now_ms());
+        let plan = api.shop.maintenance();
+        let now_ms = api.shop.now_ms();
         let Some(window) = plan.active(now_ms).filter(|_| !is_replay) else { return Ok(()) };
         let left = u64::try_from(window.ends_at.ms() - now_ms).map_or(RETRY_AFTER_MAX, Duration::from_millis);
         let detail = format!(

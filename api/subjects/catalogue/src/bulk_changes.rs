@@ -229,7 +229,9 @@ async fn preview(call: Call, sent: SentBody<FormBody<BulkBody>>) -> ApiResult<Js
     drop(write);
     let (edit, products) = select(&call, body).await?;
     let shop = &call.api.shop;
-    let (rows, rules, now_ms) = (shop.read_local()?, shop.rules()?, shop.now_ms());
+    let rows = shop.read_local()?;
+    let rules = shop.rules()?;
+    let now_ms = shop.now_ms();
     let (index, staleness) = (rows.index(), rows.staleness());
     let rehearsal = shop.run_blocking(move || rehearse(&rows, rules.pricing.set(), &edit, &products, now_ms));
     Ok(Json::new(&rehearsal.await.map_err(Problem::storage)??).read_at(index, staleness))

@@ -131,7 +131,8 @@ async fn verify_nightly(api: ApiState) -> JobResult {
 
 /// Returns a number that changes when this node's turn begins. The nodes are ten minutes apart.
 fn night(api: &ApiState) -> Option<i64> {
-    let (now_ms, settings) = (api.shop.now_ms(), settings_in(&api.shop.read_local().ok()?, &api.shop).ok()?);
+    let now_ms = api.shop.now_ms();
+    let settings = settings_in(&api.shop.read_local().ok()?, &api.shop).ok()?;
     let local_ms = now_ms + ShopZone::named(settings.time_zone.as_deref()).offset_ms(now_ms);
     Some((local_ms - NIGHTLY_HOUR * HOUR_MS - (api.node % 6) as i64 * 10 * MINUTE_MS).div_euclid(DAY_MS))
 }

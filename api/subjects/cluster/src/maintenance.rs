@@ -163,7 +163,8 @@ async fn read(call: Call) -> ApiResult<Json<ListedWindows>> {
 }
 
 async fn notices(call: Call) -> ApiResult<Json<MaintenanceNotices>> {
-    let (plan, now_ms) = (call.api.shop.maintenance(), call.api.shop.now_ms());
+    let plan = call.api.shop.maintenance();
+    let now_ms = call.api.shop.now_ms();
     let planned = plan.planned(now_ms).map(Into::into).collect();
     Ok(Json::new(&MaintenanceNotices { active: plan.active(now_ms).map(Into::into), planned }))
 }

@@ -71,7 +71,8 @@ async fn change(mut call: Call, body: Later<Valid<NewCustomerEmail>>) -> ApiResu
         }
         check_not_disabled(&view, &email)?;
     }
-    let (by, at) = (call.principal().public_name(), Timestamp::clamped(call.api.shop.now_ms()));
+    let by = call.principal().public_name();
+    let at = Timestamp::clamped(call.api.shop.now_ms());
     let by_staff = matches!(call.principal(), Principal::Staff(_)).then_some(PasswordReset { by, at });
     let guests = GuestMove::of(&view, &customer, &email, call.is_staff_below_owner())?;
     let mails = Mails::available(&call.api, &view)?;

@@ -439,7 +439,8 @@ async fn reset_password(mut call: Call, body: Later<NoBody>) -> ApiResult<Json<C
     let password = readable_password(&call.secret("password", &id.to_string())?);
     let password_hash = salted_hash(&call, password.clone()).await?;
     let plain = CustomerAction::SetPassword { password_hash: password_hash.clone() };
-    let (by, at) = (call.principal().public_name(), Timestamp::clamped(call.api.shop.now_ms()));
+    let by = call.principal().public_name();
+    let at = Timestamp::clamped(call.api.shop.now_ms());
     let by_staff = matches!(call.principal(), Principal::Staff(_)).then_some(PasswordReset { by, at });
     let reset = CustomerAction::ResetPassword { password_hash, by_staff };
     unlink_if_unverified(&call, id).await?;

@@ -110,7 +110,8 @@ async fn create(call: Call, JsonBody(given): JsonBody<CustomerToCreate>) -> ApiR
             BuyerRequest::CreateWithFields { customer, password_hash, by_staff, fields }
         })
     };
-    let (by, at) = (call.principal().public_name(), Timestamp::clamped(call.api.shop.now_ms()));
+    let by = call.principal().public_name();
+    let at = Timestamp::clamped(call.api.shop.now_ms());
     let by_staff = matches!(call.principal(), Principal::Staff(_)).then_some(PasswordReset { by, at });
     // The fingerprint lacks the time, which a retry would change.
     let written = call.write_under(call.key(&command(None))?, command(by_staff)).await.map_err(with_account_id)?;

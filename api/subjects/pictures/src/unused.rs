@@ -131,7 +131,8 @@ fn may_be_deleted(file: &MediaFile) -> bool {
 /// those may still be open.
 async fn unused_files(api: &ApiState) -> ApiResult<(Vec<StoredFile>, Vec<StoredFile>)> {
     let used = used_pictures(api).await?;
-    let (view, now_ms) = (api.shop.read_local()?, api.shop.now_ms());
+    let view = api.shop.read_local()?;
+    let now_ms = api.shop.now_ms();
     let scan = move || -> ApiResult<(Vec<StoredFile>, Vec<StoredFile>)> {
         let (mut old, mut recent) = (Vec::new(), Vec::new());
         for id in view.document_ids::<MediaFile>(ListKey::ALL, None, false) {

@@ -137,7 +137,8 @@ pub fn describe(
         Kind::Order => ("order", OrderId(id).to_string(), order_state(call, rows, OrderId(id))?),
         _ => ("account", AccountId(id).to_string(), account_state(call, rows, AccountId(id))?),
     };
-    let (mut names, now_ms) = (ActorNames::new(rows, call.caller), call.api.shop.now_ms());
+    let mut names = ActorNames::new(rows, call.caller);
+    let now_ms = call.api.shop.now_ms();
     let mut shown = |age: Duration, command: &CommandRecord| -> ApiResult<ActorCommand> {
         let (actor, named) = match command.caller {
             Actor::Customer(_) if !call.may(Permission::CustomersRead) => ("customer".to_owned(), ActorView::default()),

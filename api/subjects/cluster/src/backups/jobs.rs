@@ -197,7 +197,8 @@ impl BackupScheduler {
         let (Ok(store), Some(head), Some(schedule)) = (store, overview.own_head(api), overview.schedule) else {
             return;
         };
-        let (now_ms, last_ms) = (api.shop.now_ms(), overview.last_backup_ms(api));
+        let now_ms = api.shop.now_ms();
+        let last_ms = overview.last_backup_ms(api);
         let scheduled = overview.next_backup_ms(api).filter(|due_ms| now_ms >= *due_ms).map(|_| BackupCause::Schedule);
         let loss = newest_loss(api, overview);
         if loss.is_some() && self.replaced.is_some_and(|(end, _)| Instant::now() < end) {

@@ -78,7 +78,8 @@ fn plan_round(
     after: &mut Option<SkuId>,
     waves: &mut BTreeMap<SkuId, MailWave>,
 ) -> ApiResult<Vec<DocumentRequest>> {
-    let (view, now_ms) = (api.shop.read_local()?, api.shop.now_ms());
+    let view = api.shop.read_local()?;
+    let now_ms = api.shop.now_ms();
     let (mut ends, mut mails) = (Vec::new(), Vec::new());
     waves.retain(|_, wave| wave.age_ms(now_ms) < WAVE_MS);
     let Some(lineage) = api.lineage() else { return Ok(ends) };

@@ -88,7 +88,8 @@ pub async fn start_ended_days(api: &ApiState) -> ApiResult<()> {
 /// Returns the days without a reconciliation, oldest first: all of active accounts and apps, and those on which
 /// the mock or a disabled one has moved money.
 fn ended_days(api: &ApiState) -> ApiResult<Vec<ReconciledPeriod>> {
-    let (view, now_ms) = (api.shop.read_local()?, api.shop.now_ms());
+    let view = api.shop.read_local()?;
+    let now_ms = api.shop.now_ms();
     let mut accounts = vec![(ProviderDays::new(api, &view, PaymentMethod::Mock, None)?, None)];
     for id in view.document_ids::<ProviderAccount>(ListKey::ALL, None, true).take(ACCOUNTS_MAX) {
         let id = id?;

@@ -113,7 +113,8 @@ fn network_hash(call: &Call, phone: &str) -> u32 {
 pub async fn send_code(call: &Call, typed: &str) -> ApiResult<String> {
     let (api, view) = (&call.api, read(&call.api, Consistency::Linearizable, None).await?);
     let (phone, settings) = (checked_number(api, &view, typed)?, sign_in_settings(&view)?);
-    let (now_ms, previous) = (api.shop.now_ms(), challenge_of(api, &view, &phone)?);
+    let now_ms = api.shop.now_ms();
+    let previous = challenge_of(api, &view, &phone)?;
     let of_number = |wait_ms| too_many("number", "this number has just been sent a code: use it, or wait", wait_ms);
 
     let latest = previous.as_ref().map(|(_, challenge)| challenge);
@@ -167,7 +168,8 @@ pub async fn send_code(call: &Call, typed: &str) -> ApiResult<String> {
 /// requests that arrive together.
 pub async fn prove_phone(call: &Call, typed: &str, code: &str, token: Option<&str>) -> ApiResult<ProvenIdentity> {
     let view = read(&call.api, Consistency::Linearizable, None).await?;
-    let (phone, now_ms) = (checked_number(&call.api, &view, typed)?, call.api.shop.now_ms());
+    let phone = checked_number(&call.api, &view, typed)?;
+    let now_ms = call.api.shop.now_ms();
     let found = challenge_of(&call.api, &view, &phone)?;
     drop(view);
     let (document, challenge) = found.ok_or_else(invalid_code)?;

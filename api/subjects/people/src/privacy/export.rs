@@ -81,7 +81,8 @@ pub async fn send(call: &Call, view: ReadView, accounts: Vec<OwnAccount>) -> Api
     download_file(call, view, name, "application/json", move |view, mut out| -> io::Result<()> {
         let reader = ExportReader { view, is_for_staff };
         let whole = accounts.iter().filter(|own| own.1.is_none()).map(|own| reader.account(own.0));
-        let (now, whole) = (json!(Time(api.shop.now_ms())), whole.collect::<ApiResult<Value>>()?);
+        let now = json!(Time(api.shop.now_ms()));
+        let whole = whole.collect::<ApiResult<Value>>()?;
         write!(out, "{{\"created_at\": {now},\n\"accounts\": {whole:#},\n\"orders\": [")?;
         let (mut separator, mut photos) = ("", BTreeSet::new());
         for own in accounts {

@@ -62,7 +62,8 @@ async fn run(api: &ApiState) -> ApiResult<()> {
 /// # Errors
 /// The facts or the rows cannot be read, or a write has failed. The next check repeats it.
 pub async fn check_drops(api: &ApiState) -> ApiResult<()> {
-    let (rows, now_ms) = (api.shop.read_local()?, api.shop.now_ms());
+    let rows = api.shop.read_local()?;
+    let now_ms = api.shop.now_ms();
     let end_ms = now_ms - now_ms.rem_euclid(QUARTER_MS);
     // Without an earlier week there is nothing to compare. This also keeps threads out of the simulation.
     let first = rows.orders(OrderFilter::default(), None, false, 1)?.0.items.pop();

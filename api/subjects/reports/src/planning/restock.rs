@@ -354,7 +354,8 @@ async fn report(call: Call) -> ApiResult<Json<RestockReport>> {
         |text| text.parse::<u32>().ok().filter(|days| (1..=SAFETY_DAYS_MAX).contains(days)),
     )?;
     let rows = call.view(Reading::Many).await?;
-    let (rules, now_ms) = (call.api.shop.rules()?, call.api.shop.now_ms());
+    let rules = call.api.shop.rules()?;
+    let now_ms = call.api.shop.now_ms();
     let of_plan = Arc::clone(&rules);
     let calculate = move |reading: &FactReading| -> ApiResult<_> {
         let sold = SoldUnits::read_days(reading, &of_plan.policies, goods, now_ms, HISTORY_DAYS)?;
