@@ -114,16 +114,17 @@ pub async fn rush(client: &Client, body: &Value, count: usize, connections: usiz
     join(buyers).await
 }
 
-/// Admission has no queue, so one buyer may be turned away for as long as the others get their orders through.
+/// Retries an order that only gets 503 `OVERLOADED` for as long as other orders complete. A node does not queue
+/// writes, so it may reject the same buyer every time.
 async fn buy_in_rush(client: &Client, first: usize, body: &Value, next: &AtomicUsize) -> Settled {
     let call = new_order(body);
     let mut attempts = Vec::new();
     loop {
         let next_before = next.load(Ordering::Relaxed);
         let mut order = client.settle(first, &call, PATIENCE).await;
-        let is_turned_away = order.attempts.iter().all(|attempt| attempt.reply.label() == "503 OVERLOADED");
+        let is_always_rejected = order.attempts.iter().all(|attempt| attempt.reply.label() == "503 OVERLOADED");
         attempts.append(&mut order.attempts);
-        if !is_turned_away || next.load(Ordering::Relaxed) == next_before {
+        if !is_always_rejected || next.load(Ordering::Relaxed) == next_before {
             return Settled { attempts, ..order };
         }
     }
