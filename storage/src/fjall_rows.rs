@@ -465,16 +465,21 @@ impl FjallRows {
         if !dropped.is_empty() {
             self.delete_buckets(&dropped)?;
         }
-        self.commits.fetch_add(1, Ordering::Relaxed);
+        self.count_commit();
         self.bytes_written.fetch_add(bytes as u64, Ordering::Relaxed);
         Ok(())
+    }
+
+    fn count_commit(&self) {
+        self.commits.fetch_add(1, Ordering::Relaxed);
+        self.background.iter().for_each(Background::wake);
     }
 
     fn commit_ingested(&self, out: StoreBatch, writer: &mut Writer, handles: &Keyspaces<Handle>) -> Result<()> {
         self.merge_overdue(writer, handles);
         out.commit().map_err(|error| self.failed(error))?;
         self.seal_overdue(writer, handles)?;
-        self.commits.fetch_add(1, Ordering::Relaxed);
+        self.count_commit();
         // Rows arrive as fast as a file can be read, so wait here instead of collecting memtables
         // in memory.
         while self.database.outstanding_flushes() > INGEST_FLUSHES_WAITING_MAX {

@@ -34,7 +34,14 @@ impl Background {
             .spawn(move || {
                 let mut journal: Option<(u64, File)> = None;
                 let mut seen = 0;
-                while stopped.recv_timeout(pause) == Err(mpsc::RecvTimeoutError::Timeout) {
+                loop {
+                    if commits.load(Ordering::Relaxed) == seen {
+                        std::thread::park();
+                    }
+                    if stopped.recv_timeout(pause) != Err(mpsc::RecvTimeoutError::Timeout) {
+                        return;
+                    }
+
                     let now = commits.load(Ordering::Relaxed);
                     if now == seen {
                         continue;
@@ -57,8 +64,14 @@ impl Background {
             .map(|thread| Background { stop, thread })
     }
 
+    /// Call it after a commit was counted: without one, the thread sleeps.
+    pub(super) fn wake(&self) {
+        self.thread.thread().unpark();
+    }
+
     pub(super) fn stop(self) {
         drop(self.stop);
+        self.thread.thread().unpark();
         // The panic hook has reported a panic of the thread, and nothing depends on its result.
         self.thread.join().ok();
     }
