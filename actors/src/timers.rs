@@ -113,7 +113,7 @@ async fn run_in_turn(leader: &Leader, works: &[DueWork]) {
     loop {
         order_ttl = order_ttl.max(Duration::from_millis(node.order_ttl_ms()));
         tokio::select! {
-            () = tokio::time::sleep(tick) => {}
+            () = node.raft.pause(tick) => {}
             _ = stopping.wait_for(|stop| *stop) => return,
         }
         if !start.is_over {

@@ -96,7 +96,7 @@ async fn follow_load(api: ApiState, may_use_huge_pages: bool) -> JobResult {
             #[cfg(target_os = "linux")]
             let _ = rustix::thread::disable_transparent_huge_pages(!is_busy);
         }
-        tokio::time::sleep(CHECK_INTERVAL).await;
+        api.shop.cluster().pause(CHECK_INTERVAL).await;
     }
 }
 

@@ -352,7 +352,7 @@ fn start_tasks(core: &Arc<Core>, boot: &Boot, tasks: &mut JoinSet<()>) -> Result
     tasks.spawn(observer::run(core.clone()));
     tasks.spawn(supervisor::watch_stalls(core.clone()));
     tasks.spawn(supervisor::watch_lateness(core.clone()));
-    tasks.spawn(supervisor::ping_peers(core.clone()));
+    tasks.spawn(ping::ping_peers(core.clone()));
     tasks.spawn(address_sync::keep(core.clone()));
     tasks.spawn(supervisor::judge_peers(core.clone()));
     tasks.spawn(disk_watch::run(core.clone()));

@@ -22,7 +22,7 @@ use crate::journal::ReignGate;
 use crate::log_store::LogHandle;
 use crate::machine::{EngineMachine, Syncer};
 use crate::pulse::{Observed, Pulse};
-use crate::reach::{Reach, SHOWN_MS};
+use crate::reach::Reach;
 use crate::snapshot::{Sender, Template};
 use crate::status::{CheckpointReport, Health, LAG_MAX, MemberStatus, NodeReport, Role, Status};
 use crate::transport::link::Links;
@@ -147,6 +147,11 @@ impl Core {
             let observed = self.pulse.observed.read();
             (observed.role, observed.term, observed.leader, observed.committed.index)
         };
+        let mut checkpoints = self.checkpoints();
+        // The members of an idle node have the same newest checkpoint, so the older ones only take room.
+        if self.pulse.activity.is_idle() {
+            checkpoints = Vec::from_iter(checkpoints.pop());
+        }
         NodeReport {
             node: self.who.node(),
             role,
@@ -160,7 +165,7 @@ impl Core {
             feature_level: self.feature_level,
             health: self.pulse.health().0,
             wall_ms: self.world.clock.wall_ms(),
-            checkpoints: self.checkpoints(),
+            checkpoints,
         }
     }
 
@@ -279,7 +284,7 @@ impl MemberFacts<'_> {
         let is_own = id == self.own.node;
         let report = if is_own { Some(self.own) } else { self.heard.get(&id) };
         let heard_ms = self.reach.age_ms(id, self.now_ms);
-        let fresh = heard_ms.is_some_and(|age_ms| age_ms <= SHOWN_MS);
+        let fresh = self.reach.is_shown(id, self.now_ms);
         let leads = self.observed.leader == Some(id);
         let own_word = report.map_or(Role::Follower, |report| report.role);
         let role = match (leads, votes, own_word) {

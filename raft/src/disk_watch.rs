@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::future::{join, join_all};
-use tokio::time::{sleep, timeout};
+use futures_util::future::join;
+use tokio::time::timeout;
 
 use crate::core::Core;
 use crate::disk_space::{DiskReport, DiskState};
@@ -16,17 +16,21 @@ use crate::transport::link::{LinkError, after};
 use crate::transport::wire::{self, kind};
 use crate::world::Exec;
 
-/// Interval between two measurements, and between two requests to a peer.
+/// Interval between two measurements, and between two checks whether another node should lead.
 const INTERVAL: Duration = Duration::from_millis(500);
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(1);
 /// Minimum time between two attempts to transfer leadership, in milliseconds: each delays writes.
 const HAND_OVER_PAUSE_MS: u64 = 10_000;
 
 pub(crate) async fn run(core: Arc<Core>) {
-    // The disks of the simulation have no size.
-    if !matches!(core.world.exec, Exec::Inline) {
-        join(watch_own(&core), watch_peers(&core)).await;
+    if has_sized_disks(&core) {
+        join(watch_own(&core), watch_leadership(&core)).await;
     }
+}
+
+/// The disks of the simulation have no size.
+fn has_sized_disks(core: &Core) -> bool {
+    !matches!(core.world.exec, Exec::Inline)
 }
 
 async fn watch_own(core: &Core) {
@@ -46,15 +50,14 @@ async fn watch_own(core: &Core) {
             core.pulse.disks.write().reports.insert(own, DiskReport { free_bytes, state });
         }
         judge(core);
-        sleep(INTERVAL).await;
+        core.pulse.activity.pause(INTERVAL).await;
     }
 }
 
-async fn watch_peers(core: &Arc<Core>) {
+async fn watch_leadership(core: &Arc<Core>) {
     let mut next_transfer_ms = 0;
     loop {
-        sleep(INTERVAL).await;
-        join_all(core.peers().into_iter().map(|peer| request(core, peer))).await;
+        core.pulse.activity.pause(INTERVAL).await;
         if let Some(to) = successor(core).filter(|_| core.pulse.now_ms() >= next_transfer_ms) {
             // `hand_over` logs a failure.
             let _ = hand_over(core, Some(to), "the disk is full").await;
@@ -63,7 +66,12 @@ async fn watch_peers(core: &Arc<Core>) {
     }
 }
 
-async fn request(core: &Core, peer: u64) {
+/// Requests a peer's measurement, beside each ping.
+pub(crate) async fn request(core: &Core, peer: u64) {
+    if !has_sized_disks(core) {
+        return;
+    }
+
     let requested = async {
         let link = core.links.get(peer, Lane::Control).await?;
         link.call(kind::DISK, Body::default(), after(REQUEST_TIMEOUT)).await

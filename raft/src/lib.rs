@@ -26,6 +26,7 @@
 //! **Deliberately absent**: leases for reads, client sessions (the layer above has idempotency
 //! keys), encryption of peer connections (they are authenticated; run them on a private network).
 
+mod activity;
 mod address_sync;
 mod addresses;
 mod alone;

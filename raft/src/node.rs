@@ -6,6 +6,7 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::time::Duration;
 
 use agora_storage::rows::Rows;
 use bytes::Bytes;
@@ -151,9 +152,15 @@ impl<A: Apply> RaftNode<A> {
     }
 
     /// Watches the status of the cluster. It is published on every change of role, leader or
-    /// members, and a few times per second.
+    /// members, and a few times per second; on an idle node, once a second.
     pub fn status_watch(&self) -> watch::Receiver<Arc<Status>> {
         self.core().status.subscribe()
+    }
+
+    /// Waits between two rounds of a loop that polls: for `busy`, or on an idle node for up to a
+    /// second. A new entry ends the longer wait at once.
+    pub async fn pause(&self, busy: Duration) {
+        self.core().pulse.activity.pause(busy).await;
     }
 
     /// Whether new writes must be refused, because no majority has disk space for them.

@@ -7,6 +7,7 @@ use std::time::Duration;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::{Instant as _, RaftMetrics, ServerState};
 
+use crate::activity::IDLE_INTERVAL;
 use crate::core::{Core, metrics};
 use crate::pulse::Observed;
 use crate::status::Role;
@@ -14,16 +15,22 @@ use crate::types::{LogId, MembershipRecord, TypeConfig, position};
 
 /// Interval at which the engine is checked even if it reports no change of role.
 const INTERVAL: Duration = Duration::from_millis(20);
-/// Interval at which the status is published even if nothing changes, in milliseconds.
-const STATUS_INTERVAL_MS: u64 = 200;
+/// Interval at which the status is published even if nothing changes.
+const STATUS_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Runs until the engine stops.
 pub(crate) async fn run(core: Arc<Core>) {
     let mut server = core.raft.server_metrics();
+    let mut engine = core.raft.metrics();
     let mut last = Last::default();
     loop {
-        // The engine is checked in any case; its metrics also show a closed channel.
-        let changed = tokio::time::timeout(INTERVAL, server.changed()).await;
+        // The engine is checked in any case; its metrics also show a closed channel. Under load
+        // they change too often to follow each change.
+        let changed = if core.pulse.activity.is_idle() {
+            tokio::time::timeout(IDLE_INTERVAL, engine.changed()).await
+        } else {
+            tokio::time::timeout(INTERVAL, server.changed()).await
+        };
         let metrics = metrics(&core.raft);
         // A failed engine also closes the channel, but only its metrics have the cause.
         let reason = match (&metrics.running_state, changed) {
@@ -49,6 +56,8 @@ struct Last {
     members: MembershipRecord,
     shown: Option<(Role, u64, Option<u64>)>,
     shown_ms: u64,
+    /// The end of the log, and the committed and applied entries.
+    progress: (Option<u64>, Option<LogId>, Option<LogId>),
 }
 
 impl Last {
@@ -110,6 +119,14 @@ impl Last {
                 }
             }
         }
+
+        let progress = (metrics.last_log_index, metrics.local_committed, metrics.last_applied);
+        let has_moved = std::mem::replace(&mut self.progress, progress) != progress;
+        let is_late = core.pulse.quorum_age_ms().is_some_and(|age_ms| age_ms >= core.config.election_min_ms);
+        let lacks_epoch = leading.is_some() && core.journal.reign_number().is_none();
+        if has_moved || is_late || lacks_epoch || metrics.current_leader.is_none() {
+            core.pulse.activity.record();
+        }
         self.show(core, members_changed);
     }
 
@@ -119,7 +136,9 @@ impl Last {
             (observed.role, observed.term, observed.leader)
         };
         let now = core.pulse.now_ms();
-        if force || self.shown != Some(shown) || now.saturating_sub(self.shown_ms) >= STATUS_INTERVAL_MS {
+        let interval = if core.pulse.activity.is_idle() { IDLE_INTERVAL } else { STATUS_INTERVAL };
+        let is_due = Duration::from_millis(now.saturating_sub(self.shown_ms)) >= interval;
+        if force || self.shown != Some(shown) || is_due {
             self.shown = Some(shown);
             self.shown_ms = now;
             core.publish_status();

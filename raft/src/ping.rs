@@ -1,21 +1,76 @@
-//! Pings to one peer, which return its report, its clock, the members that it reaches, and whether
-//! it leads.
+//! Pings to the peers, each of which returns its report, its clock, its disk, the members that it
+//! reaches, and whether it leads.
 
+use std::collections::BTreeSet;
+use std::pin::pin;
+use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::future::join_all;
+use futures_util::StreamExt;
+use futures_util::future::{join_all, join3};
+use futures_util::stream::FuturesUnordered;
 use openraft::raft::AppendEntriesRequest;
 
 use crate::core::Core;
-use crate::status::{NodeReport, Role};
+use crate::disk_watch;
+use crate::status::{Health, NodeReport, Role};
 use crate::transport::Lane;
 use crate::transport::frame::Body;
 use crate::transport::link::{LinkError, after};
 use crate::transport::wire::{self, Ping, Reached, kind};
 use crate::types::VoteRecord;
 
+/// Interval between two pings of a peer, and between two comparisons with what the peers report.
+pub(crate) const PING_INTERVAL: Duration = Duration::from_millis(250);
+/// Interval between two pings of an idle node. Elections depend on heartbeats, not on pings.
+const IDLE_PING_INTERVAL: Duration = Duration::from_millis(700);
 /// Timeout of a ping. If it expires, the connection is closed and opened again.
 const PING_TIMEOUT: Duration = Duration::from_millis(1_500);
+
+/// Pings all members, each independently: one that does not respond must not make the others look
+/// unreachable.
+pub(crate) async fn ping_peers(core: Arc<Core>) {
+    let core = &*core;
+    let mut pending = FuturesUnordered::new();
+    let mut pinged = BTreeSet::new();
+    loop {
+        let mut pause = pin!(core.pulse.activity.pause_for(PING_INTERVAL, IDLE_PING_INTERVAL));
+        loop {
+            tokio::select! {
+                Some(peer) = pending.next(), if !pending.is_empty() => pinged.remove(&peer),
+                () = &mut pause => break,
+            };
+        }
+
+        let peers = core.peers();
+        if !pinged.is_empty() || !all_agree(core, &peers) {
+            core.pulse.activity.record();
+        }
+        pending.extend(peers.into_iter().filter(|peer| pinged.insert(*peer)).map(|peer| async move {
+            // The three requests share one packet.
+            let (has_responded, ..) =
+                join3(ping(core, peer), request_reached(core, peer), disk_watch::request(core, peer)).await;
+            if !has_responded {
+                core.pulse.activity.record();
+            }
+            peer
+        }));
+    }
+}
+
+/// Whether all members are healthy, and have reported the same leader and the same state.
+fn all_agree(core: &Core, peers: &[u64]) -> bool {
+    let own = core.report();
+    let heard = core.heard.lock();
+    let agrees = |report: &NodeReport| {
+        // A restarted node has no checkpoint yet.
+        let has_same_state =
+            report.checkpoints.last().is_none_or(|last| own.checkpoints.last().is_none_or(|own| own == last));
+        let has_same_log = report.term == own.term && report.leader == own.leader && report.applied == own.applied;
+        report.health == Health::Ok && has_same_log && has_same_state
+    };
+    own.health == Health::Ok && peers.iter().all(|peer| heard.get(peer).is_some_and(agrees))
+}
 
 /// Exchanges reports with one peer. Returns true if it responded.
 pub(crate) async fn ping(core: &Core, peer: u64) -> bool {
@@ -57,7 +112,7 @@ async fn try_ping(core: &Core, peer: u64) -> Result<(), LinkError> {
 
 /// Requests the members that a peer reaches. Earlier releases do not know the request; then nothing
 /// is assumed.
-pub(crate) async fn request_reached(core: &Core, peer: u64) {
+async fn request_reached(core: &Core, peer: u64) {
     let requested = async {
         let link = core.links.get(peer, Lane::Control).await?;
         link.call(kind::REACH, Body::default(), after(PING_TIMEOUT)).await

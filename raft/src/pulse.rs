@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use parking_lot::RwLock;
 
+use crate::activity::Activity;
 use crate::clock::{Clocks, Comparison};
 use crate::disk_space::Disks;
 use crate::status::{Health, Role};
@@ -55,11 +56,13 @@ pub(crate) struct Pulse {
     diverged: RwLock<Option<String>>,
     pub(crate) clocks: Clocks,
     pub(crate) observed: RwLock<Observed>,
+    pub(crate) activity: Activity,
 }
 
 impl Pulse {
     pub(crate) fn new(clock: Arc<dyn Clock>, quorum_max_ms: u64) -> Pulse {
         Pulse {
+            activity: Activity::new(clock.clone()),
             clock,
             leading: AtomicU64::new(0),
             quorum_at_ms: AtomicU64::new(NEVER),

@@ -12,7 +12,9 @@ use crate::broken_link::BrokenLink;
 
 /// Age of a member's last response above which the status shows it as unreachable, in milliseconds.
 /// A stopped node is shown within a second, and a short stall of some hundred milliseconds is not.
-pub(crate) const SHOWN_MS: u64 = 900;
+const SHOWN_MS: u64 = 900;
+/// The longer limit for a member whose last ping has not failed, in milliseconds: an idle node pings less often.
+const SILENT_SHOWN_MS: u64 = 1_350;
 /// Age of a member's last response or report above which it no longer counts, in milliseconds.
 pub(crate) const LOST_MS: u64 = 2_000;
 /// Time within which a member must respond for the first time, in milliseconds: the nodes of a
@@ -134,7 +136,7 @@ impl Reach {
     /// Whether a ping has just arrived in either direction, so that the member is running.
     pub(crate) fn has_contact(&self, node: u64, now_ms: u64) -> bool {
         let last_ms = self.peers.get(&node).and_then(|contact| contact.answered_ms.max(contact.pinged_ms));
-        node == self.own || last_ms.is_some_and(|at_ms| now_ms.saturating_sub(at_ms) <= SHOWN_MS)
+        node == self.own || last_ms.is_some_and(|at_ms| now_ms.saturating_sub(at_ms) <= self.shown_ms(node))
     }
 
     /// Returns the connections that a member has lacked for longer than it takes to find a started node.
@@ -151,6 +153,15 @@ impl Reach {
             return Some(0);
         }
         self.peers.get(&node)?.answered_ms.map(|at_ms| now_ms.saturating_sub(at_ms))
+    }
+
+    /// Whether the status shows a member as reachable.
+    pub(crate) fn is_shown(&self, node: u64, now_ms: u64) -> bool {
+        self.age_ms(node, now_ms).is_some_and(|age_ms| age_ms <= self.shown_ms(node))
+    }
+
+    fn shown_ms(&self, node: u64) -> u64 {
+        if self.failure(node).is_empty() { SILENT_SHOWN_MS } else { SHOWN_MS }
     }
 
     /// Returns why the last ping to a member failed; empty if it succeeded.

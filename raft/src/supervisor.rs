@@ -5,14 +5,11 @@
 //! through `Fatal` and ends the process. A process manager then restarts it, which is better than a
 //! node that works only partly.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
 use agora_storage::entry::CheckpointBody;
-use futures_util::StreamExt;
-use futures_util::future::{join, join_all};
-use futures_util::stream::FuturesUnordered;
+use futures_util::future::join_all;
 
 use crate::core::Core;
 use crate::divergence::{Verdict, compare_as_member};
@@ -20,7 +17,7 @@ use crate::hand_over::hand_over;
 use crate::journal::GAP_MS_MIN;
 use crate::log_age::expired_upto;
 use crate::membership::{Joint, reconcile};
-use crate::ping::{ping, request_reached};
+use crate::ping::PING_INTERVAL;
 use crate::reach::{Logged, ReachChange};
 use crate::status::{Health, Role};
 use crate::transport::Lane;
@@ -30,8 +27,6 @@ use crate::transport::wire::kind;
 
 /// Interval between two checks of the threads' progress.
 const STALL_INTERVAL: Duration = Duration::from_millis(50);
-/// Interval between two pings of a peer, and between two comparisons with what the peers report.
-const PING_INTERVAL: Duration = Duration::from_millis(250);
 /// Time without a response after which a calls connection is closed and opened again.
 const CALLS_PING_TIMEOUT: Duration = Duration::from_millis(5_000);
 /// Time after which a leader that a majority cannot reach transfers leadership, in milliseconds.
@@ -83,9 +78,11 @@ const HAND_OVER_PAUSE: Duration = Duration::from_millis(500);
 const THROTTLED_FACTOR: u64 = 30;
 
 /// Progress of a thread that executes queued tasks.
+#[derive(Default)]
 struct Gauge {
     done: u64,
-    since_ms: u64,
+    /// Time of the first check that has found tasks pending since the last one was completed.
+    since_ms: Option<u64>,
 }
 
 impl Gauge {
@@ -93,10 +90,9 @@ impl Gauge {
     /// completed.
     fn stuck_ms(&mut self, (handed, done): (u64, u64), now_ms: u64) -> u64 {
         if done != self.done || handed <= done {
-            self.done = done;
-            self.since_ms = now_ms;
+            *self = Gauge { done, since_ms: None };
         }
-        now_ms.saturating_sub(self.since_ms)
+        if handed <= done { 0 } else { now_ms.saturating_sub(*self.since_ms.get_or_insert(now_ms)) }
     }
 }
 
@@ -109,14 +105,13 @@ fn hung_thread(threads: [(&str, u64); 3], exit_ms: u64, is_throttled: bool) -> O
 /// Transfers leadership if the log or apply thread of this leader makes no progress, and ends the
 /// process if that continues. Also handles damaged rows.
 pub(crate) async fn watch_stalls(core: Arc<Core>) {
-    let start = core.pulse.now_ms();
-    let mut log = Gauge { done: 0, since_ms: start };
-    let mut apply = Gauge { done: 0, since_ms: start };
-    let mut rows_written = Gauge { done: 0, since_ms: start };
+    let mut log = Gauge::default();
+    let mut apply = Gauge::default();
+    let mut rows_written = Gauge::default();
     let mut damaged_since = None;
     let mut is_throttled = false;
     loop {
-        tokio::time::sleep(STALL_INTERVAL).await;
+        core.pulse.activity.pause(STALL_INTERVAL).await;
         let now = core.pulse.now_ms();
         let stuck = [("log", log.stuck_ms(core.log.gauge(), now)), ("apply", apply.stuck_ms(core.apply.gauge(), now))];
         let (name, stuck_ms) = if stuck[0].1 >= stuck[1].1 { stuck[0] } else { stuck[1] };
@@ -145,6 +140,9 @@ pub(crate) async fn watch_stalls(core: Arc<Core>) {
         let written_for_ms = rows_written.stuck_ms(rows.flushes(), now);
         let stalled = stuck_ms >= core.config.stall_hand_over_ms;
         core.pulse.set_stalled(stalled);
+        if log.since_ms.is_some() || apply.since_ms.is_some() {
+            core.pulse.activity.record();
+        }
         // Apply moves a moment after the flush for which it has waited.
         is_throttled = rows.is_throttled() || is_throttled && stalled;
         let threads = [("flush", written_for_ms), stuck[0], stuck[1]];
@@ -189,7 +187,7 @@ pub(crate) async fn watch_lateness(core: Arc<Core>) {
     let mut lateness = Lateness::default();
     let passed_ms = u64::try_from(STALL_INTERVAL.as_millis()).unwrap_or(u64::MAX);
     loop {
-        tokio::time::sleep(STALL_INTERVAL).await;
+        core.pulse.activity.pause(STALL_INTERVAL).await;
         if !lateness.is_too_long(core.pulse.quorum_age_ms(), core.config.election_max_ms, passed_ms) {
             continue;
         }
@@ -226,30 +224,6 @@ fn others_suffice(core: &Core) -> bool {
     up > voters().count() / 2 && !before_this
 }
 
-/// Pings all members, each independently: one that does not respond must not make the others look
-/// unreachable.
-pub(crate) async fn ping_peers(core: Arc<Core>) {
-    let mut pending = FuturesUnordered::new();
-    let mut pinged = BTreeSet::new();
-    let mut next = after(PING_INTERVAL);
-    loop {
-        tokio::select! {
-            Some(peer) = pending.next(), if !pending.is_empty() => {
-                pinged.remove(&peer);
-            }
-            () = tokio::time::sleep_until(next) => {
-                next = after(PING_INTERVAL);
-                let core = &core;
-                let idle = core.peers().into_iter().filter(|peer| pinged.insert(*peer));
-                pending.extend(idle.map(|peer| async move {
-                    join(ping(core, peer), request_reached(core, peer)).await;
-                    peer
-                }));
-            }
-        }
-    }
-}
-
 /// Compares clocks, states and connections with the reports of the peers, and transfers leadership
 /// if this node should not have it.
 pub(crate) async fn judge_peers(core: Arc<Core>) {
@@ -257,7 +231,7 @@ pub(crate) async fn judge_peers(core: Arc<Core>) {
     let mut logged = Logged::default();
     let mut misplaced_since = None;
     loop {
-        tokio::time::sleep(PING_INTERVAL).await;
+        core.pulse.activity.pause(PING_INTERVAL).await;
         let peers = core.peers();
         core.heard.lock().retain(|node, _| peers.contains(node));
         core.reach.lock().set_peers(&peers, core.pulse.now_ms());
@@ -395,7 +369,7 @@ fn judge_states(core: &Core, undecided_since: &mut Option<u64>) {
 pub(crate) async fn checkpoints(core: Arc<Core>) {
     let mut last_ms = core.pulse.now_ms();
     loop {
-        tokio::time::sleep(CHECKPOINT_INTERVAL).await;
+        core.pulse.activity.pause(CHECKPOINT_INTERVAL).await;
         if core.journal.reign_number().is_none() {
             continue;
         }
@@ -427,7 +401,7 @@ pub(crate) async fn keep_house(core: Arc<Core>) {
     let (mut checked_bytes, mut expired) = (written, 0);
     let mut joint = Joint::default();
     loop {
-        tokio::time::sleep(HOUSE_INTERVAL).await;
+        core.pulse.activity.pause(HOUSE_INTERVAL).await;
         core.log.follow_level(core.journal.feature_level());
         core.apply.rows().remove_retired(&*core.world.disk, HOUSE_INTERVAL);
         reconcile(&core, &mut joint).await;
@@ -544,12 +518,15 @@ mod tests {
 
     #[test]
     fn a_thread_is_stuck_only_while_work_waits() {
-        let mut gauge = Gauge { done: 0, since_ms: 0 };
+        let mut gauge = Gauge::default();
+        assert_eq!(gauge.stuck_ms((1, 0), 0), 0);
         assert_eq!(gauge.stuck_ms((1, 0), 400), 400);
         assert_eq!(gauge.stuck_ms((2, 1), 500), 0);
         assert_eq!(gauge.stuck_ms((2, 1), 1_200), 700);
         assert_eq!(gauge.stuck_ms((2, 2), 9_000), 0);
-        assert_eq!(gauge.stuck_ms((3, 2), 9_100), 100);
+        // On an idle node, the previous check may be a second ago.
+        assert_eq!(gauge.stuck_ms((3, 2), 10_000), 0);
+        assert_eq!(gauge.stuck_ms((3, 2), 10_100), 100);
     }
 
     #[test]

@@ -90,7 +90,7 @@ pub(crate) async fn run(leader: Arc<Leader>, lane: Arc<CallLane>, connector: Box
             changed = reigns.changed() => if changed.is_err() { return },
             () = lane.wake.notified(), if reign.is_some() => {}
             Some(_) = calls.join_next() => {}
-            () = tokio::time::sleep(tick), if reign.is_some() => {}
+            () = node.raft.pause(tick), if reign.is_some() => {}
         }
     }
 }

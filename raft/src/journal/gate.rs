@@ -10,6 +10,7 @@ use agora_storage::codec;
 use agora_storage::entry::{CheckpointBody, EntryBuilder, EntryHeader, EntryKind};
 use agora_storage::meta::LogPosition;
 use bytes::Bytes;
+use futures_util::future::select;
 use openraft::Raft;
 use openraft::errors::ClientWriteError;
 use parking_lot::Mutex;
@@ -395,6 +396,11 @@ impl<O: Send + 'static> ReignGate<O> {
         state.on_their_way == 0 && state.pace.wait(state.queue.len(), self.clock.monotonic()).is_none()
     }
 
+    fn has_no_work(&self) -> bool {
+        let state = self.state.lock();
+        state.reign.is_some() && state.queue.is_empty() && state.on_their_way == 0
+    }
+
     /// Returns the time after which the pump checks for work without being notified.
     fn pump_pause(&self) -> Duration {
         let state = self.state.lock();
@@ -527,6 +533,9 @@ impl<O: Send + 'static> ReignGate<O> {
             let idle = self.state.lock().leading.is_none();
             if idle {
                 self.work.notified().await;
+            } else if self.pulse.activity.is_idle() && self.has_no_work() {
+                let pause = std::pin::pin!(self.pulse.activity.pause(PUMP_INTERVAL));
+                select(pause, std::pin::pin!(self.work.notified())).await;
             } else {
                 let _ = tokio::time::timeout(self.pump_pause(), self.work.notified()).await;
             }

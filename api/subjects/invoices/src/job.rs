@@ -58,7 +58,7 @@ async fn run(api: &ApiState) -> ApiResult<()> {
             skipped = 0;
         }
         if !reader.has_more() {
-            tokio::time::sleep(PAUSE).await;
+            api.shop.cluster().pause(PAUSE).await;
         }
     }
 }

@@ -33,7 +33,7 @@ const FILES_PER_SCAN: usize = 5_000;
 
 pub async fn complete_deletions(api: ApiState) -> JobResult {
     loop {
-        tokio::time::sleep(INTERVAL).await;
+        api.shop.cluster().pause(INTERVAL).await;
         complete_some(&api).await.map_err(|problem| problem.detail.to_string())?;
     }
 }

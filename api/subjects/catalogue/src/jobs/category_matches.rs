@@ -55,7 +55,7 @@ pub async fn follow(api: ApiState, job: Job) -> ApiResult<()> {
     loop {
         if !is_used(&api.shop.read_local()?) {
             running = None;
-            sleep(SEARCH_INTERVAL).await;
+            api.shop.cluster().pause(SEARCH_INTERVAL).await;
             continue;
         }
 
@@ -72,7 +72,11 @@ pub async fn follow(api: ApiState, job: Job) -> ApiResult<()> {
 
         let is_behind = search.has_more_events || search.pass.is_some() || !search.repriced.is_empty();
         running = Some(search);
-        sleep(if is_behind { Duration::from_millis(1) } else { SEARCH_INTERVAL }).await;
+        if is_behind {
+            sleep(Duration::from_millis(1)).await;
+        } else {
+            api.shop.cluster().pause(SEARCH_INTERVAL).await;
+        }
     }
 }
 

@@ -18,7 +18,7 @@ use agora_domain::{
     id::PrefixedId,
     people::{Actor, Requester},
 };
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
 
 /// Interval at which the leader searches for new bulk changes.
 const SEARCH_INTERVAL: Duration = Duration::from_millis(250);
@@ -44,7 +44,7 @@ pub fn start(api: &ApiState) {
 
 async fn work(api: ApiState) -> JobResult {
     loop {
-        sleep(SEARCH_INTERVAL).await;
+        api.shop.cluster().pause(SEARCH_INTERVAL).await;
         while step(&api).await.map_err(|problem| problem.detail.to_string())? {}
     }
 }

@@ -60,7 +60,11 @@ pub async fn record(api: ApiState, job: Job) -> ApiResult<()> {
             store(&api, &mut replay).await?;
         }
         running = Some(replay);
-        sleep(if is_current { PAUSE } else { Duration::from_millis(1) }).await;
+        if is_current {
+            api.shop.cluster().pause(PAUSE).await;
+        } else {
+            sleep(Duration::from_millis(1)).await;
+        }
     }
 }
 

@@ -9,7 +9,7 @@ use agora_backup::{ArchiveError, Archiver, BackupCause, BackupSchedule, LiveShop
 use agora_domain::{Backoff, time::DAY_MS};
 use agora_raft::DIGESTS_MAX;
 use parking_lot::Mutex;
-use tokio::time::{Instant, sleep, sleep_until, timeout};
+use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use super::{
     audit::record_restore,
@@ -116,7 +116,7 @@ async fn archive(api: ApiState) -> JobResult {
             continue;
         };
         while !has_more && !is_due() {
-            sleep_until(due.min(Instant::now() + TICK)).await;
+            let _ = timeout_at(due, raft.pause(TICK)).await;
         }
     }
 }

@@ -57,7 +57,7 @@ pub fn start(api: &ApiState) {
 async fn work_on_imports(api: ApiState) -> JobResult {
     let mut unreadable = BTreeSet::new();
     loop {
-        sleep(SEARCH_INTERVAL).await;
+        api.shop.cluster().pause(SEARCH_INTERVAL).await;
         let result = work_on_next(&api, &mut unreadable).await;
         if let Err(StoppedImport::Paused(reason) | StoppedImport::Failed(reason)) = result {
             tracing::info!(event = "import_paused", reason, "an import pauses; its next attempt continues it");

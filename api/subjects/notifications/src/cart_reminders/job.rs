@@ -22,7 +22,6 @@ use agora_domain::{
     messages::Medium,
     time::{DAY_MS, Timestamp},
 };
-use tokio::time::sleep;
 
 use super::abandoned::AbandonedCart;
 use crate::restock::job::has_backlog;
@@ -45,7 +44,7 @@ struct ReminderSweep {
 pub async fn run(api: &ApiState) -> ApiResult<()> {
     let mut positions = BTreeMap::<Uid, CartPosition>::new();
     loop {
-        sleep(ROUND_PAUSE).await;
+        api.shop.cluster().pause(ROUND_PAUSE).await;
         let rules = api.shop.rules()?;
         positions.retain(|id, _| rules.automations.contains_key(id));
 

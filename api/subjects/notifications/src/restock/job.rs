@@ -22,7 +22,7 @@ use agora_domain::{
     messages::Medium,
     time::Timestamp,
 };
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
 
 use super::rows::{next_awaited, orderable_units};
 
@@ -59,7 +59,7 @@ fn wave_size(units: u64, last: Option<MailWave>, now_ms: i64) -> usize {
 pub async fn run(api: &ApiState) -> ApiResult<()> {
     let (mut after, mut waves) = (None, BTreeMap::new());
     loop {
-        sleep(ROUND_PAUSE).await;
+        api.shop.cluster().pause(ROUND_PAUSE).await;
         let requests = plan_round(api, &mut after, &mut waves)?;
         if requests.is_empty() {
             continue;

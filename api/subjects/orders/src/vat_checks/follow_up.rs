@@ -116,7 +116,7 @@ async fn run(api: &ApiState) -> ApiResult<()> {
     let mut after = None;
     let mut hanging = BTreeMap::new();
     loop {
-        tokio::time::sleep(PAUSE).await;
+        api.shop.cluster().pause(PAUSE).await;
         let page = api.shop.read_local()?.documents::<VatCheck>(VatCheck::OPEN, after, CHECKS_PER_PAGE)?;
         after = page.items.last().filter(|_| page.more).map(|last| last.id);
 

@@ -21,7 +21,7 @@ use agora_domain::{
     payments::{ProviderAccount, ReconciledPeriod, Reconciliation, ReconciliationAction, ReconciliationRequest},
 };
 use parking_lot::Mutex;
-use tokio::time::{Instant, sleep, sleep_until};
+use tokio::time::{Instant, sleep};
 
 use crate::reconciliations::{
     backlog,
@@ -66,7 +66,7 @@ fn repeat<F>(
         async move {
             loop {
                 let next = *due.lock();
-                sleep_until(next).await;
+                api.shop.cluster().pause(next.saturating_duration_since(Instant::now())).await;
                 if let Err(problem) = step(api.clone()).await {
                     tracing::info!(event = "reconciliation_paused", reason = %problem.detail, "a reconciliation was interrupted; trying again");
                     sleep(PAUSE).await;

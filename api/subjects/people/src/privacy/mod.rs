@@ -45,7 +45,7 @@ async fn work(api: ApiState, job: Job) -> JobResult {
     let mut guests_ms = carts_ms;
     let mut guests = OldGuests::default();
     loop {
-        tokio::time::sleep(INTERVAL).await;
+        api.shop.cluster().pause(INTERVAL).await;
         let (began, now_ms) = (tokio::time::Instant::now(), job.log_time_ms());
         let erased = erase_due(&api, now_ms).await;
         // Anybody can register and erase an account, and each run reads the whole feed.
