@@ -52,6 +52,7 @@ pub use agora_api_base::{
 pub use agora_api_base::{config::AbsenceLimits, duties::TRIAL_ID_MIN};
 pub use agora_api_cluster::backups::{archive_before_stop, is_backing_up, open_library, set_backups};
 pub use agora_api_cluster::configuration::{ConfigFile, ConfigFinding, ReloadOutcome, attach_config};
+pub use agora_api_cluster::failover::set_failover;
 pub use agora_api_cluster::health::withdraw_readiness;
 pub use agora_api_cluster::invitations;
 pub use agora_api_cluster::roster::await_removal;

@@ -10,10 +10,11 @@
 //! the limit and the drain include it.
 //!
 //! With HTTPS, all of this holds as well. The handshake and the first request share one timeout.
-//! All ports share the limit and the drain.
+//! All ports share the limit and the drain. The public ones also close and drain for a [`failover`].
 
 use std::{
     io,
+    net::SocketAddr,
     sync::{Arc, atomic::Ordering},
     time::Duration,
 };
@@ -23,19 +24,19 @@ use agora_api_base::{
     https::{EncryptedStream, HANDSHAKE, TlsServer},
     state::ApiState,
 };
-use agora_api_cluster::configuration::ProxyFault;
+use agora_api_cluster::{configuration::ProxyFault, failover};
 use agora_raft::{CountedStream, NetStream};
 use axum::middleware::from_fn;
 use futures_util::{
     StreamExt,
     future::BoxFuture,
-    stream::{BoxStream, poll_fn, select_all},
+    stream::{poll_fn, select_all},
 };
 use http::Request;
 use hyper::{body::Incoming, server::conn::http1, service::service_fn};
 use hyper_util::{rt::TokioIo, service::TowerToHyperService};
 use tokio::{
-    net::{TcpListener, TcpStream},
+    net::{TcpListener, TcpSocket, TcpStream},
     sync::{Semaphore, watch},
 };
 
@@ -50,6 +51,8 @@ use crate::{
 
 /// Pause after a failed accept, for example because the process has no file descriptors left.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
+/// Pause after the public ports could not be opened again, because another program has taken one.
+const OPEN_PAUSE: Duration = Duration::from_secs(5);
 
 /// The phases of a shutdown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -65,6 +68,20 @@ enum Phase {
 pub struct HttpListeners {
     pub own: TcpListener,
     pub public: Vec<TcpListener>,
+}
+
+impl HttpListeners {
+    /// Maximum number of connections that the kernel queues until the node accepts them.
+    pub const BACKLOG_MAX: u32 = 4_096;
+
+    /// Takes a port, which refuses connections until the socket listens.
+    pub fn bind(at: SocketAddr) -> io::Result<TcpSocket> {
+        let socket = if at.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
+        // A node that is restarted at once must not wait until the kernel forgets the old connections.
+        socket.set_reuseaddr(true)?;
+        socket.bind(at)?;
+        Ok(socket)
+    }
 }
 
 impl From<TcpListener> for HttpListeners {
@@ -124,15 +141,82 @@ impl Services {
     }
 }
 
-/// Returns the new connections of all ports, each with the services of its port.
-fn arrivals(listeners: HttpListeners, state: &ApiState) -> BoxStream<'static, (io::Result<TcpStream>, Arc<Services>)> {
-    let of_port = |listener: TcpListener, services: Arc<Services>| {
-        let accepted = poll_fn(move |cx| listener.poll_accept(cx).map_ok(|(stream, _)| stream).map(Some));
-        accepted.map(move |stream| (stream, Arc::clone(&services)))
-    };
-    let [own, public] = Services::new(state);
-    let public = listeners.public.into_iter().map(|listener| of_port(listener, Arc::clone(&public)));
-    select_all(public.chain([of_port(listeners.own, own)])).boxed()
+/// The node's own port, or all its public ones.
+struct PortGroup {
+    state: ApiState,
+    services: Arc<Services>,
+    /// The places for connections, which all groups share.
+    room: Arc<Semaphore>,
+    phase: watch::Sender<Phase>,
+}
+
+impl PortGroup {
+    /// Serves new connections. Dropping the future closes the ports, and leaves their connections open.
+    async fn accept(&self, listeners: Vec<TcpListener>) {
+        let of_port = |listener: TcpListener| poll_fn(move |cx| listener.poll_accept(cx).map(Some));
+        let mut arrivals = select_all(listeners.into_iter().map(of_port));
+        while let Some(accepted) = arrivals.next().await {
+            match accepted {
+                Ok((stream, _)) => self.admit(stream),
+                Err(error) => {
+                    tracing::warn!(%error, "cannot accept a connection");
+                    tokio::time::sleep(ACCEPT_PAUSE).await;
+                }
+            }
+        }
+    }
+
+    fn admit(&self, stream: TcpStream) {
+        let state = self.state.clone();
+        let Ok(slot) = Arc::clone(&self.room).try_acquire_owned() else {
+            state.metrics.connections_refused.fetch_add(1, Ordering::Relaxed);
+            return;
+        };
+
+        let services = Arc::clone(&self.services);
+        let phase = self.phase.subscribe();
+        tokio::spawn(async move {
+            state.metrics.connections.fetch_add(1, Ordering::Relaxed);
+            if connection(stream, state.clone(), services, phase).await.is_err() {
+                state.metrics.connections_broken.fetch_add(1, Ordering::Relaxed);
+            }
+            state.metrics.connections.fetch_sub(1, Ordering::Relaxed);
+            drop(slot);
+        });
+    }
+
+    /// Serves new connections, except while the node leaves its buyers to the others. Never returns.
+    async fn accept_buyers(&self, mut listeners: Vec<TcpListener>) {
+        if listeners.is_empty() {
+            return std::future::pending().await;
+        }
+
+        let addresses = Vec::from_iter(listeners.iter().flat_map(TcpListener::local_addr));
+        loop {
+            tokio::select! {
+                () = self.accept(listeners) => {}
+                () = failover::await_closing(&self.state) => {}
+            }
+            tracing::warn!(event = "public_ports_closed", "this node cannot sell; sending buyers to the other hosts");
+            // Browsers would keep using the connections that they have.
+            self.phase.send_replace(Phase::Draining);
+
+            listeners = self.open_again(&addresses).await;
+            self.phase.send_replace(Phase::Open);
+            tracing::info!(event = "public_ports_opened", "this node accepts buyers again");
+        }
+    }
+
+    async fn open_again(&self, addresses: &[SocketAddr]) -> Vec<TcpListener> {
+        loop {
+            failover::await_opening(&self.state).await;
+            match addresses.iter().map(|at| HttpListeners::bind(*at)?.listen(HttpListeners::BACKLOG_MAX)).collect() {
+                Ok(listeners) => return listeners,
+                Err::<_, io::Error>(error) => tracing::error!(%error, "cannot open the public ports; trying again"),
+            }
+            tokio::time::sleep(OPEN_PAUSE).await;
+        }
+    }
 }
 
 /// Serves the API until `shutdown` resolves, then drains the connections.
@@ -144,43 +228,29 @@ pub fn serve(listeners: HttpListeners, state: ApiState, shutdown: BoxFuture<'sta
     Box::pin(accept(listeners, state, shutdown))
 }
 
-async fn accept(listeners: HttpListeners, state: ApiState, mut shutdown: BoxFuture<'static, ()>) {
+async fn accept(listeners: HttpListeners, state: ApiState, shutdown: BoxFuture<'static, ()>) {
     let connections_max = state.config.connections_max;
     assert!(connections_max > 0, "connections_max is 0: nobody could connect");
     let room = Arc::new(Semaphore::new(connections_max));
-    let phase = watch::Sender::new(Phase::Open);
-    let mut arrivals = arrivals(listeners, &state);
-    loop {
-        let (accepted, services) = tokio::select! {
-            Some(arrival) = arrivals.next() => arrival,
-            () = &mut shutdown => break,
-        };
-        let stream = match accepted {
-            Ok(stream) => stream,
-            Err(error) => {
-                tracing::warn!(%error, "cannot accept a connection");
-                tokio::time::sleep(ACCEPT_PAUSE).await;
-                continue;
-            }
-        };
-        let Ok(slot) = Arc::clone(&room).try_acquire_owned() else {
-            state.metrics.connections_refused.fetch_add(1, Ordering::Relaxed);
-            continue;
-        };
-        let state = state.clone();
-        let phase = phase.subscribe();
-        tokio::spawn(async move {
-            state.metrics.connections.fetch_add(1, Ordering::Relaxed);
-            if connection(stream, state.clone(), services, phase).await.is_err() {
-                state.metrics.connections_broken.fetch_add(1, Ordering::Relaxed);
-            }
-            state.metrics.connections.fetch_sub(1, Ordering::Relaxed);
-            drop(slot);
-        });
+    let [own, public] = Services::new(&state).map(|services| PortGroup {
+        state: state.clone(),
+        services,
+        room: Arc::clone(&room),
+        phase: watch::Sender::new(Phase::Open),
+    });
+    let enter = |phase: Phase| {
+        own.phase.send_replace(phase);
+        public.phase.send_replace(phase);
+    };
+
+    tokio::select! {
+        () = own.accept(vec![listeners.own]) => {}
+        () = public.accept_buyers(listeners.public) => {}
+        () = shutdown => {}
     }
-    drop(arrivals);
+
     state.stop.send_replace(true);
-    phase.send_replace(Phase::Draining);
+    enter(Phase::Draining);
     let all = u32::try_from(connections_max).unwrap_or(u32::MAX);
     let drain = Duration::from_millis(state.config.drain_timeout_ms);
     if tokio::time::timeout(drain, room.acquire_many(all)).await.is_err() {
@@ -188,7 +258,7 @@ async fn accept(listeners: HttpListeners, state: ApiState, mut shutdown: BoxFutu
             open = connections_max - room.available_permits(),
             "connections were cut after the drain timeout"
         );
-        phase.send_replace(Phase::Over);
+        enter(Phase::Over);
     }
 }
 

@@ -209,6 +209,7 @@ async fn serve(
     agora_api::start_alerts(&state, config.data_dir.join("alerts.json"));
     agora_api::start_disk_rewrites(&state, config.storage.policy).context("cannot start a thread")?;
     agora_api::set_cdn(&state, config.operation.cdn.as_deref());
+    agora_api::set_failover(&state, config.operation.has_failover);
     crate::recovery::former_store::watch(&state, config);
     running.clone().attach(state.clone());
     if args.greets {

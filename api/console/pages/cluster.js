@@ -227,11 +227,11 @@ function Node({ member, status }) {
         of=${[
           [
             t('Health'),
-            member.health === 'ok' && !member.cut_off ? html`
+            member.health === 'ok' && !member.cut_off && !isFull(member) ? html`
               <span class="good">${t('working')}</span>
             ` : html`
               <span class="bad strong">
-                ${member.health === 'unreachable' ? t('No response') : member.cut_off ? t('cut off from the leader') : member.health}
+                ${member.health === 'unreachable' ? t('No response') : member.cut_off ? t('cut off from the leader') : member.health === 'ok' ? t('disk full') : member.health}
               </span>
             `,
           ],

@@ -34,6 +34,7 @@ const checkTitle = check =>
     acme: t('The shop has no certificate yet.'),
     proxy: t('A proxy does not match the configuration.'),
     proxy_protocol: t('A load balancer sends no PROXY protocol.'),
+    failover: t('Buyers stay with a node that cannot sell.'),
     first_password: t('The owner still has the first password.'),
     shared_ignored: t('This node cannot use some shared settings.'),
     shared_differs: t('This node and the shop have different settings.'),

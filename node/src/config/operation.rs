@@ -1,4 +1,4 @@
-//! The profile, absent members, trust in the clocks, the delay of a stop, and the CDN.
+//! The profile, absent members, trust in the clocks, the delay of a stop, the failover, and the CDN.
 
 use agora_api::AbsenceLimits;
 
@@ -15,6 +15,7 @@ pub struct OperationSettings {
     pub trusts_clocks: bool,
     pub absence: AbsenceLimits,
     pub stop_delay_ms: u64,
+    pub has_failover: bool,
     pub cdn: Option<String>,
 }
 
@@ -31,12 +32,20 @@ pub fn operation(reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Option<Str
         );
     }
     let (stop_delay_ms, cdn) = (reader.number("http", "stop_delay_ms"), cdn(reader));
+    let has_failover = reader.flag("http", "failover");
     let voter_ms = reader.number("cluster", "replace_after_ms");
     let reader_ms = reader.number("cluster", "reader_absence_ms");
     let absence = AbsenceLimits { voter_ms: voter_ms?, reader_ms: reader_ms? };
     let trusts_clocks = env(TRUSTS_CLOCKS).is_some_and(|value| value == "1");
     let is_production = profile? == PRODUCTION;
-    Some(OperationSettings { is_production, trusts_clocks, absence, stop_delay_ms: stop_delay_ms?, cdn })
+    Some(OperationSettings {
+        is_production,
+        trusts_clocks,
+        absence,
+        stop_delay_ms: stop_delay_ms?,
+        has_failover: has_failover?,
+        cdn,
+    })
 }
 
 fn cdn(reader: &mut ConfigReader<'_>) -> Option<String> {

@@ -581,6 +581,7 @@ fn a_rollback_to_0_8_allows_its_keys_and_fetched_secrets() {
         "backup.private_networks",
         "cluster.reader_absence_ms",
         "cluster.replace_after_ms",
+        "http.failover",
         "http.public",
         "limits.proxy_protocol",
         "media.credentials",
@@ -600,7 +601,7 @@ fn a_rollback_to_0_8_allows_its_keys_and_fetched_secrets() {
     ];
     let refused = newer.map(|key| format!("release 0.8 does not know {key}: remove it"));
     assert_eq!(problems("0.8", &deploy_file().1), refused, "the keys that are newer than 0.8");
-    let refused = ["release 0.9 does not know outbound.time_witness: remove it"];
+    let refused = ["http.failover", "outbound.time_witness"].map(|key| format!("release 0.9 does not know {key}: remove it"));
     assert_eq!(problems("0.9", &deploy_file().1), refused, "the keys that are newer than 0.9");
     assert_eq!(
         problems("0.8", "[later]\n[limits]\nproxies = ''\nendpoints = ''\nlater = 1\n"),

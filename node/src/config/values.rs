@@ -21,6 +21,7 @@ const HIDDEN: &str = "(hidden)";
 const RELOADABLE: &[&str] = &[
     "limits.",
     "http.cdn_url",
+    "http.failover",
     "http.stop_delay_ms",
     "log.",
     "traces.",

@@ -137,8 +137,9 @@ fn check_voters(status: &Answer) -> anyhow::Result<()> {
 /// Returns the voter that should become the leader: the healthy follower with the highest applied
 /// index.
 fn successor(status: &ClusterStatus) -> Option<u64> {
-    let fit =
-        |member: &&MemberView| member.role == "follower" && member.is_healthy() && Some(member.id) != status.leader;
+    let fit = |member: &&MemberView| {
+        member.role == "follower" && shown_health(member) == "ok" && Some(member.id) != status.leader
+    };
     Some(status.members.iter().filter(fit).max_by_key(|member| member.applied_index)?.id)
 }
 
@@ -233,7 +234,12 @@ fn status_text(status: &ClusterStatus) -> String {
 }
 
 fn shown_health(member: &MemberView) -> String {
-    if member.cut_off && member.is_healthy() { "cut_off".to_owned() } else { member.health.clone() }
+    let is_full = member.disk.as_ref().is_some_and(|disk| ["full", "exhausted"].contains(&disk.state.as_str()));
+    match member.is_healthy() {
+        true if member.cut_off => "cut_off".to_owned(),
+        true if is_full => "disk_full".to_owned(),
+        _ => member.health.clone(),
+    }
 }
 
 /// Returns a line for each missing connection and unfinished join, and for each reason why the responding node is not ready.
@@ -372,6 +378,14 @@ leader n1 · 2 of 3 voters ok, 2 needed
         let status = json!({"leader": 2, "members": members, "broken_links": [{"detail": "the pair"}]});
         let shown = status_text(&typed(&status).unwrap());
         assert!(shown.contains("cut_off") && shown.contains("the pair\nleader n2 · 1 of 2 voters ok"), "{shown}");
+    }
+
+    #[test]
+    fn a_voter_with_a_full_disk_is_not_ok() {
+        let member = |id: u64, state: &str| json!({"id": id, "health": "ok", "disk": {"state": state}});
+        let members = [member(1, "low"), member(2, "ok"), member(3, "exhausted")];
+        let shown = status_text(&typed(&json!({"leader": 2, "members": members})).unwrap());
+        assert!(shown.contains("disk_full") && shown.contains("leader n2 · 2 of 3 voters ok"), "{shown}");
     }
 
     #[test]

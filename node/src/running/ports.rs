@@ -15,9 +15,6 @@ use crate::{
     terminal::runtime::on_one_thread,
 };
 
-/// Maximum number of connections that the kernel queues until the node accepts them.
-const BACKLOG_MAX: u32 = 4_096;
-
 pub struct BoundPorts {
     own: (SocketAddr, TcpSocket),
     /// Those of IPv6 come first.
@@ -31,7 +28,7 @@ impl BoundPorts {
 
     pub fn listen(self) -> anyhow::Result<HttpListeners> {
         let (at, socket) = self.own;
-        let own = socket.listen(BACKLOG_MAX).map_err(|error| explained(error, "http.listen", at))?;
+        let own = socket.listen(HttpListeners::BACKLOG_MAX).map_err(|error| explained(error, "http.listen", at))?;
         Ok(HttpListeners { own, public: listen_public(self.public)? })
     }
 
@@ -55,7 +52,7 @@ async fn bind_named(address: &Address, key: &str) -> anyhow::Result<(SocketAddr,
     let resolved = tokio::net::lookup_host(address.to_string()).await;
     let first = resolved.with_context(|| format!("{key}: cannot resolve {address}"))?.next();
     let at = first.with_context(|| format!("{key}: {address} has no address"))?;
-    Ok((at, bind(at).map_err(|error| explained(error, key, at))?))
+    Ok((at, HttpListeners::bind(at).map_err(|error| explained(error, key, at))?))
 }
 
 fn bind_public(addresses: &[PublicAddress]) -> anyhow::Result<Vec<(SocketAddr, TcpSocket)>> {
@@ -66,7 +63,7 @@ fn bind_public(addresses: &[PublicAddress]) -> anyhow::Result<Vec<(SocketAddr, T
         if is_optional && TcpSocket::new_v6().is_err() {
             continue;
         }
-        public.push((at, bind(at).map_err(|error| explained(error, "http.public", at))?));
+        public.push((at, HttpListeners::bind(at).map_err(|error| explained(error, "http.public", at))?));
     }
     public.sort_by_key(|(at, _)| at.is_ipv4());
     Ok(public)
@@ -77,7 +74,7 @@ fn listen_public(sockets: Vec<(SocketAddr, TcpSocket)>) -> anyhow::Result<Vec<Tc
     // On most systems, but not on all, `[::]` takes the connections of IPv4 too.
     let mut covered = Vec::new();
     for (at, socket) in sockets {
-        match socket.listen(BACKLOG_MAX) {
+        match socket.listen(HttpListeners::BACKLOG_MAX) {
             Ok(listener) => public.push(listener),
             Err(error) if error.kind() == ErrorKind::AddrInUse && covered.contains(&at) => {}
             Err(error) => return Err(explained(error, "http.public", at)),
@@ -91,14 +88,6 @@ fn listen_public(sockets: Vec<(SocketAddr, TcpSocket)>) -> anyhow::Result<Vec<Tc
 
 fn all_of_ipv4(at: SocketAddr) -> SocketAddr {
     (Ipv4Addr::UNSPECIFIED, at.port()).into()
-}
-
-fn bind(at: SocketAddr) -> io::Result<TcpSocket> {
-    let socket = if at.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
-    // A node that is restarted at once must not wait until the kernel forgets the old connections.
-    socket.set_reuseaddr(true)?;
-    socket.bind(at)?;
-    Ok(socket)
 }
 
 fn explained(error: io::Error, key: &str, at: SocketAddr) -> anyhow::Error {

@@ -186,6 +186,7 @@ impl ConfigFile for RunningConfig {
             Ok(config) => {
                 api.limits.reconfigure(config.limits.clone());
                 agora_api::set_cdn(api, config.operation.cdn.as_deref());
+                agora_api::set_failover(api, config.operation.has_failover);
                 agora_api::set_disk_policy(api, config.storage.policy);
                 agora_api::set_backups(api, config.backup.clone());
                 crate::recovery::former_store::publish(api, &config);

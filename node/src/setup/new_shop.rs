@@ -68,8 +68,9 @@ pub fn create(home: &Home, args: &HostArgs) -> anyhow::Result<()> {
     private_file::replace(&draft, &text)?;
     // Only an interrupted attempt leaves this file.
     let _ = fs::remove_file(config.data_dir.join(shared::CACHE_FILE));
-    // In the file, this would override a bucket that the owner connects.
-    shared::propose(&draft, &[("backup.store".to_owned(), "directory".to_owned())].into())?;
+    // In the file, these would override the owner's later choices, and not reach further hosts.
+    let shared = [("backup.store", "directory"), ("http.failover", "true")];
+    shared::propose(&draft, &shared.map(|(key, value)| (key.to_owned(), value.to_owned())).into())?;
 
     let may_grow = home.is_service() || !args.domains.is_empty();
     if may_grow || !change.is_empty() {

@@ -6,6 +6,7 @@ mod backup_stores;
 mod cli;
 mod config;
 mod diagnosis;
+mod failover;
 mod growth;
 mod joining;
 mod machine;

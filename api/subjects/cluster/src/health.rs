@@ -103,6 +103,14 @@ pub fn readiness(api: &ApiState, status: &Status) -> (Code, Vec<String>) {
     (code, reasons)
 }
 
+/// Unlike a ready node, this may have a wrong clock, damaged rows, or a disk that only refuses uploads.
+pub(crate) fn can_sell(api: &ApiState, status: &Status) -> bool {
+    let is_connected = why_no_leader(status).is_none() && why_no_quorum(status).is_none();
+    let is_behind = status.members.iter().any(|member| member.id == status.node && member.lag > LAG_ENTRIES_MAX);
+    let has_current_rows = !is_behind && !status.disks.is_paused && api.shop.cluster().serves_from().is_none();
+    is_connected && has_current_rows && !matches!(status.health, Health::Stalled | Health::Diverged)
+}
+
 /// `serves_from` is the index up to which the node must rebuild its rows before it serves them.
 fn why_not_ready(status: &Status, serves_from: Option<u64>) -> (Code, Vec<String>) {
     let mut code = Code::Syncing;

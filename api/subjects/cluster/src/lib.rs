@@ -8,6 +8,7 @@ mod backup_bucket;
 pub mod backups;
 mod cluster;
 pub mod configuration;
+pub mod failover;
 pub mod health;
 pub mod invitations;
 mod keys;

@@ -15,7 +15,7 @@ mod encryption;
 mod files;
 pub mod intake;
 mod jobs;
-mod members;
+pub mod members;
 pub mod order_photos;
 pub mod photo_links;
 mod progress;

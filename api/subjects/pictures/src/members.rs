@@ -58,6 +58,11 @@ pub struct OtherMember {
 }
 
 impl OtherMember {
+    /// Requests a path that needs no key. An error of the connection is an [`std::io::Error`].
+    pub async fn status_of(&self, path: &str) -> Result<StatusCode, AnyError> {
+        Ok(send(self, Request::get(path)).await?.0)
+    }
+
     async fn connect(&self) -> std::io::Result<Box<dyn NetStream>> {
         match &self.https {
             Some(https) => https.connect(&self.address).await,

@@ -1,4 +1,4 @@
-//! The keys of the profile, absent members, the stop, the CDN, and the limits by endpoint and SKU.
+//! The keys of the profile, absent members, the stop, the failover, the CDN, and the limits by endpoint and SKU.
 
 use super::{Key, REQUESTS_MAX, Rule, key, number};
 
@@ -39,6 +39,13 @@ pub const KEYS: &[Key] = &[
         120_000,
         "ms",
         "Time after SIGTERM in which /readyz fails and all else is still served, if a load balancer checks /readyz.",
+    ),
+    key(
+        "http",
+        "failover",
+        Rule::Flag,
+        "Whether a node that cannot sell closes http.public while other nodes may sell, so that browsers try their \
+         addresses.",
     ),
     key(
         "http",

@@ -16,6 +16,7 @@ const OF_THE_SHOP: &[&str] = &[
     "http.body_bytes_max",
     "http.cdn_url",
     "http.cors_origins",
+    "http.failover",
     "http.header_timeout_ms",
     "http.idle_timeout_ms",
     "http.request_timeout_ms",

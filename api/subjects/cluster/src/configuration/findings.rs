@@ -54,6 +54,7 @@ impl ConfigFinding {
     pub(crate) const BACKUP_DISK: &str = "backup_disk";
     pub(crate) const BACKUP_HISTORY: &str = "backup_history";
     pub(crate) const EXPOSED_KEY: &str = "exposed_key";
+    pub(crate) const FAILOVER: &str = "failover";
     pub(crate) const RECOVERY_FILE: &str = "recovery_file";
     pub(crate) const RECOVERY_FILE_OUTDATED: &str = "recovery_file_outdated";
 
@@ -75,6 +76,7 @@ impl ConfigFinding {
             | Self::BACKUP_DISK
             | Self::BACKUP_HISTORY
             | Self::EXPOSED_KEY
+            | Self::FAILOVER
             | Self::RECOVERY_FILE => false,
             _ => is_production,
         }

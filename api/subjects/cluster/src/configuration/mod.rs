@@ -147,6 +147,7 @@ async fn show(call: Call) -> ApiResult<Json<NodeConfiguration>> {
     let of_store = store_findings(&api).await;
     let notice = shared_settings::notice(&api).map(|text| ConfigFinding::new(ConfigFinding::SHARED_DIFFERS, text));
     let of_keys = crate::keys::exposed_key_finding(&api);
+    let of_failover = crate::failover::finding(&api);
     let body = call.api.shop.run_blocking(move || {
         let (last, is_production) = (from_file(&api, |file| file.last_reload()), api.config.is_production);
         let findings =
@@ -159,7 +160,12 @@ async fn show(call: Call) -> ApiResult<Json<NodeConfiguration>> {
             needs_restart: last.needs_restart,
             reload_problems: last.problems,
             findings: Vec::from_iter(
-                findings.iter().chain(&notice).chain(&of_keys).map(|finding| finding.view(is_production)),
+                findings
+                    .iter()
+                    .chain(&notice)
+                    .chain(&of_keys)
+                    .chain(&of_failover)
+                    .map(|finding| finding.view(is_production)),
             ),
         }
     });
