@@ -288,6 +288,9 @@ fn fatal(config: &Config, shop: &Shop, reason: &str) -> anyhow::Error {
     if let Some(damaged) = DamagedRows::of(config, shop) {
         return damaged.into();
     }
+    if failure::lack_of_room(config).is_some() {
+        return anyhow!("node {} must stop: {reason}", config.node_id);
+    }
     if peer_mark::is_alone(config) {
         let restore = alone::restore_command(config);
         return anyhow!(

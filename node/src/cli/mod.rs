@@ -148,7 +148,7 @@ pub enum CliCommand {
     /// Make a standby the shop after the first region is lost
     #[command(subcommand)]
     Standby(StandbyCommand),
-    /// Last resort: turn one surviving node into a new cluster after a majority is lost permanently
+    /// Last resort: turn one surviving node into a new cluster after a majority, or the log of the only node, is lost
     Recover(RecoverArgs),
     /// Bring the shop back from its recovery file, or return it to a point in time
     Restore(RestoreFileArgs),

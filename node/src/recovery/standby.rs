@@ -18,8 +18,8 @@ use crate::{
     config::Config,
     operation::access::{TIMEOUT, resolve_admin},
     recovery::{
-        recover,
         restore::{aside_text, open_home, say},
+        survivor,
     },
     running::fence,
     setup::init,
@@ -85,7 +85,7 @@ pub fn finish_promotion(config: &Config) -> anyhow::Result<()> {
     let log = home.open_log()?;
     let identity = log.identity()?.context("the standby has no log: restore a backup instead")?;
     let lineage = promoted_lineage(identity.lineage, own.id, u64::from_str_radix(&init::random_hex(8)?, 16)?);
-    let aside = recover::continue_alone(config, &home, &log, &identity, &own, lineage)?;
+    let aside = survivor::continue_alone(config, &home, &survivor::Remains::of(&log, &identity), &own, lineage)?;
     stderr::say(format!("node {} was promoted; {}", own.id, aside_text(aside.as_deref())).trim_end());
     Ok(())
 }

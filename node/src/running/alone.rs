@@ -29,39 +29,60 @@ pub fn spare_rows(config: &Config) -> Option<SpareRows> {
 
 /// Returns the command that replaces this node's data with a backup.
 pub fn restore_command(config: &Config) -> String {
-    let user = if config.is_service() { "sudo -u agora " } else { "" };
     let source = if config.backup.place == BackupPlace::Node { "FILE" } else { "--to latest" };
-    format!("{user}agora backup restore {source} --config {}", config.path.display())
+    command(config, &format!("backup restore {source}"))
+}
+
+fn command(config: &Config, words: &str) -> String {
+    let user = if config.is_service() { "sudo -u agora " } else { "" };
+    format!("{user}agora {words} --config {}", config.path.display())
+}
+
+enum LoneDamage {
+    Log(String),
+    Rows(String),
 }
 
 /// Returns the damage of the log or the rows, without the advice for a member of a cluster.
-fn damage(error: &anyhow::Error) -> Option<String> {
+fn damage(error: &anyhow::Error) -> Option<LoneDamage> {
     match (error.downcast_ref::<StartError>(), error.downcast_ref::<StorageError>()) {
         (Some(StartError::Storage(StorageError::LogLost(what))), _) | (_, Some(StorageError::LogLost(what))) => {
-            Some(what.clone())
+            Some(LoneDamage::Log(what.clone()))
         }
-        (Some(StartError::RowsLost { reason, .. }), _) => Some(format!("the rows are damaged: {reason}")),
+        (Some(StartError::RowsLost { reason, .. }), _) => {
+            Some(LoneDamage::Rows(format!("the rows are damaged: {reason}")))
+        }
         _ => None,
     }
 }
 
 /// Gives the error of a start the advice for a node that is alone.
 pub fn advise_restore(config: &Config, error: anyhow::Error) -> anyhow::Error {
-    let Some(what) = damage(&error).filter(|_| is_alone(config)) else { return error };
+    let (what, cure) = match damage(&error).filter(|_| is_alone(config)) {
+        Some(LoneDamage::Log(what)) => (what, command(config, "recover")),
+        Some(LoneDamage::Rows(what)) => (what, restore_command(config)),
+        None => return error,
+    };
     anyhow!(
-        "the shop cannot start, and cannot repair its data: {what}; leave {} as it is, and run `{}`, which keeps the \
-         damaged files and names the time up to which the backup has the shop",
-        config.data_dir.display(),
-        restore_command(config)
+        "the shop cannot start, and cannot repair its data: {what}; leave {} as it is, and run `{cure}`, which keeps \
+         the damaged files and names the time up to which the shop comes back",
+        config.data_dir.display()
     )
 }
 
 /// Gives the error of a command for a stopped node the advice for a node that is alone.
 pub fn advise_start(config: &Config, error: anyhow::Error) -> anyhow::Error {
-    let Some(what) = damage(&error).filter(|_| is_alone(config)) else { return error };
-    anyhow!("{what}; {}", start_again(config))
+    match damage(&error).filter(|_| is_alone(config)) {
+        Some(LoneDamage::Log(what)) => anyhow!("{what}; {}", start_or(&command(config, "recover"))),
+        Some(LoneDamage::Rows(what)) => anyhow!("{what}; {}", start_again(config)),
+        None => error,
+    }
 }
 
 pub fn start_again(config: &Config) -> String {
-    format!("start the node, which repairs itself if it can; if it has tried that, run `{}`", restore_command(config))
+    start_or(&restore_command(config))
+}
+
+fn start_or(cure: &str) -> String {
+    format!("start the node, which repairs itself if it can; if it has tried that, run `{cure}`")
 }

@@ -55,7 +55,7 @@ fn waits_for_room(config: &Config) -> bool {
     peer_mark::is_alone(config) || config.is_service()
 }
 
-fn lack_of_room(config: &Config) -> Option<String> {
+pub fn lack_of_room(config: &Config) -> Option<String> {
     let volume = rustix::fs::statvfs(&config.data_dir).ok()?;
     let is_full = volume.f_bavail.saturating_mul(volume.f_frsize) < ROOM_BYTES_MIN;
     is_full.then(|| format!("the disk of {} is full: free some space", config.data_dir.display()))

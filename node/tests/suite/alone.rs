@@ -96,21 +96,37 @@ fn damaged_rows_without_a_backup_keep_selling_and_stay_an_error() {
 }
 
 #[test]
-fn a_lost_log_names_the_restore_also_to_the_doctor() {
+fn a_shop_that_has_lost_its_log_continues_from_its_rows() {
+    let shop = Shop(Machine::new());
+    let node = shop.start();
+    write(&shop, 0..WRITES);
+    node.stop(Signal::TERM);
+    fs::remove_file(data(&shop, "log.redb")).unwrap();
+
+    let refusal = refused_start(&shop.0);
+    let command = "agora recover --config";
+    assert!(refusal.contains(command) && !refusal.contains("cluster"), "{refusal}");
+    check(&shop.0, "doctor", false, command);
+
+    check(&shop.0, "recover", false, "the rows have the shop as of");
+    check(&shop.0, "recover --yes", true, "the shop is recovered");
+    let _node = shop.start();
+    write(&shop, WRITES..WRITES + 1);
+    assert_whole(&shop, WRITES + 1);
+}
+
+#[test]
+fn without_log_and_rows_the_advice_leads_to_the_backup() {
     let shop = Shop::new();
     let node = shop.start();
     write(&shop, 0..WRITES);
     wait_for("a backup", || run(&shop.0, "backup create").0);
     node.stop(Signal::TERM);
     fs::remove_file(data(&shop, "log.redb")).unwrap();
+    fs::remove_dir_all(shop.0.rows()).unwrap();
 
-    let refusal = refused_start(&shop.0);
-    assert!(!refusal.contains("cluster"), "{refusal}");
-    let command = "agora backup restore --to latest --config";
-    assert!(refusal.contains(command), "{refusal}");
-    check(&shop.0, "doctor", false, command);
-
-    check(&shop.0, "backup restore --to latest", false, "--yes");
+    assert!(refused_start(&shop.0).contains("agora recover --config"));
+    check(&shop.0, "recover --yes", false, "agora backup restore --to latest --config");
     check(&shop.0, "backup restore --to latest --yes", true, "has the shop as of");
     let _node = shop.start();
     assert_whole(&shop, WRITES);
