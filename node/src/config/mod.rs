@@ -45,6 +45,7 @@ pub use telemetry::{IngestAddress, LogFileSettings, TelemetrySettings};
 pub use tls::{IssuerSettings, PortTls, TlsSettings};
 use values::EffectiveValues;
 
+pub const SERVICE_FOLDER: &str = "/etc/agora";
 pub const SERVICE_FILE: &str = "/etc/agora/node.toml";
 /// Placeholder for secrets in the example files. It is rejected.
 pub const PLACEHOLDER: &str = "run-agora-init-to-make-this-secret";
@@ -375,7 +376,10 @@ fn has_secrets(file: &toml::Table) -> bool {
 /// Returns the text of a file. An error says why it cannot be read and what to do.
 fn read(path: &Path) -> Result<String, String> {
     let bytes = std::fs::read(path).map_err(|error| match error.kind() {
-        io::ErrorKind::NotFound => "does not exist: `agora init` writes configuration files".to_owned(),
+        io::ErrorKind::NotFound => {
+            "does not exist: `agora init` writes configuration files, and `agora restore FILE` a lost one of a shop"
+                .to_owned()
+        }
         io::ErrorKind::IsADirectory => "is a directory: name a file in it, such as n1.toml".to_owned(),
         io::ErrorKind::PermissionDenied => {
             "cannot be read: permission denied; the user that runs agora must own the file".to_owned()

@@ -13,7 +13,6 @@ use std::{
 /// Maximum size of a secret, in bytes.
 const SECRET_BYTES_MAX: u64 = 64 * 1024;
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(10);
-const SERVICE_FOLDER: &str = "/etc/agora";
 const FORMS: &str = r#"give { file = "path" } or { command = ["program", "argument"] }"#;
 
 /// Returns a secret. Paths are relative to `folder`. An error has no output and no argument of a
@@ -60,7 +59,7 @@ fn run(program: &str, arguments: &[&str], folder: &Path, timeout: Duration) -> i
     command.args(arguments).current_dir(folder.join(".")).stdin(Stdio::null()).stdout(Stdio::piped());
 
     // The service's user can edit its file, and must not gain root through `sudo agora`.
-    let is_of_service = folder.join(".").canonicalize().is_ok_and(|folder| folder == Path::new(SERVICE_FOLDER));
+    let is_of_service = folder.join(".").canonicalize().is_ok_and(|folder| folder == Path::new(super::SERVICE_FOLDER));
     let is_root_in_service = is_of_service && rustix::process::geteuid().is_root();
     if is_root_in_service
         && let Ok(file) = folder.join("node.toml").symlink_metadata()

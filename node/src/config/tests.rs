@@ -226,7 +226,10 @@ fn a_file_that_cannot_be_read_says_what_to_do() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("n1.toml");
     let problem = |path: &Path| Config::load(path).unwrap_err().problems()[0].clone();
-    assert_eq!(problem(&path), "does not exist: `agora init` writes configuration files");
+    assert_eq!(
+        problem(&path),
+        "does not exist: `agora init` writes configuration files, and `agora restore FILE` a lost one of a shop"
+    );
     assert_eq!(problem(dir.path()), "is a directory: name a file in it, such as n1.toml");
     let utf16: Vec<u8> = std::iter::once(0xfeff).chain(good().encode_utf16()).flat_map(u16::to_le_bytes).collect();
     std::fs::write(&path, utf16).unwrap();
@@ -601,7 +604,8 @@ fn a_rollback_to_0_8_allows_its_keys_and_fetched_secrets() {
     ];
     let refused = newer.map(|key| format!("release 0.8 does not know {key}: remove it"));
     assert_eq!(problems("0.8", &deploy_file().1), refused, "the keys that are newer than 0.8");
-    let refused = ["http.failover", "outbound.time_witness"].map(|key| format!("release 0.9 does not know {key}: remove it"));
+    let refused =
+        ["http.failover", "outbound.time_witness"].map(|key| format!("release 0.9 does not know {key}: remove it"));
     assert_eq!(problems("0.9", &deploy_file().1), refused, "the keys that are newer than 0.9");
     assert_eq!(
         problems("0.8", "[later]\n[limits]\nproxies = ''\nendpoints = ''\nlater = 1\n"),

@@ -14,9 +14,10 @@ use super::systemd;
 use crate::{
     cli::StartArgs,
     config::{
-        Config,
+        Config, SERVICE_FOLDER,
         keys::{self, Setting},
     },
+    running::peer_mark::has_data,
     tls::CA_KEY_FILE,
 };
 
@@ -52,7 +53,7 @@ impl Home {
     /// Returns the folder of the configuration.
     pub fn folder(&self) -> &Path {
         match self {
-            Self::Service => Path::new("/etc/agora"),
+            Self::Service => Path::new(SERVICE_FOLDER),
             Self::Folder(dir) => dir,
         }
     }
@@ -82,6 +83,12 @@ impl Home {
 
     pub fn data_dir(&self) -> PathBuf {
         self.folder().join(self.data_dir_setting())
+    }
+
+    /// Returns `node.data_dir` for data that is here without its file. In a folder, `agora run` has made a subfolder.
+    pub fn found_data_setting(&self) -> Option<&'static str> {
+        let settings = [Some(self.data_dir_setting()), (!self.is_service()).then_some("data/n1")];
+        settings.into_iter().flatten().find(|setting| has_data(&self.folder().join(setting)).unwrap_or(false))
     }
 
     /// Returns the other keys of a new file that depend on the place.

@@ -5,7 +5,7 @@
 use std::{fs, net::TcpListener, time::Duration};
 
 use agora_api::ApiState;
-use anyhow::{Context, anyhow, ensure};
+use anyhow::{Context, anyhow, bail, ensure};
 use tokio::time::{Instant, sleep};
 
 use super::{
@@ -18,7 +18,6 @@ use crate::{
     cli::{HostArgs, RunArgs, StartArgs},
     config::{Config, moved, private_file, shared},
     recovery::backup_texts::place_text,
-    running::peer_mark::has_data,
     terminal::{output, stderr},
     tls,
 };
@@ -55,12 +54,14 @@ pub fn configure(args: &RunArgs) -> anyhow::Result<StartArgs> {
 pub fn create(home: &Home, args: &HostArgs) -> anyhow::Result<()> {
     let text = first_text(home, args.http_port)?;
     let config = Config::parse(&home.config(), &text, &|_| None)?;
-    ensure!(
-        !has_data(&config.data_dir).unwrap_or(false),
-        "{} has the data of a shop: put its {} back, or move the data aside",
-        config.data_dir.display(),
-        home.config().display()
-    );
+    if let Some(setting) = home.found_data_setting() {
+        bail!(
+            "{} has the data of a shop: put its {} back, or let `agora restore FILE` write it from the recovery file; \
+             for a new shop, move the data aside",
+            home.folder().join(setting).display(),
+            home.config().display()
+        );
+    }
     let change = HostChange::check(args, &config, &text, false)?;
 
     home.create()?;

@@ -101,6 +101,31 @@ fn one_file_brings_back_the_shop_with_its_latest_settings_and_keys() {
     assert_eq!(host.get("/customers")["data"][0]["name"], "Ada");
 }
 
+#[test]
+fn a_lost_configuration_is_written_again_and_the_data_stays() {
+    let mut shop = Shop::new();
+    shop.0.edit(|table| {
+        table["backup"]["archive_interval_ms"] = 600_000.into();
+        table["limits"]["proxies"] = "192.0.2.7".into();
+    });
+    let node = shop.start();
+    wait_for("the recovery file", || run(&shop.0, "backup recovery-file --output file").0);
+    wait_for("the settings", || shop.get("/changes?limit=100").to_string().contains("shared_settings.changed"));
+    wait_for("a backup", || run(&shop.0, "backup create").0);
+    shop.call("POST", "/categories", &json!({"name": "Not archived"}));
+    node.stop(Signal::KILL);
+
+    fs::remove_file(&shop.0.config).unwrap();
+    check(&shop.0, "start", false, "agora restore FILE");
+    shop.0.config.set_file_name("shop.toml");
+    let _node = restored(&shop, &shop, "file");
+
+    assert!(shop.0.log().contains("nothing is lost"), "{}", shop.0.log());
+    assert_eq!(shop.get("/categories")["data"][0]["name"], "Not archived");
+    check(&shop.0, "config show", true, "192.0.2.7");
+    wait_for("a backup in the same store", || run(&shop.0, "backup create").0);
+}
+
 /// home-assistant/core#134162: after a change of the key, the other one could not be entered.
 #[test]
 fn an_outdated_file_is_refused_until_the_new_store_and_key_are_given() {

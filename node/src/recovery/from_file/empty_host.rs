@@ -95,7 +95,7 @@ fn move_config_aside(home: &Home) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn blank(home: &Home, http_port: u16) -> anyhow::Result<String> {
+pub fn blank(home: &Home, http_port: u16) -> anyhow::Result<String> {
     let plan = Plan {
         http_port,
         peer_port: http_port.checked_add(1).context("--http-port must be below 65535")?,

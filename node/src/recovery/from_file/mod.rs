@@ -3,6 +3,7 @@
 mod data;
 mod empty_host;
 mod in_place;
+mod lost_config;
 mod mark;
 mod old_shop;
 mod settings;
@@ -29,6 +30,12 @@ pub fn run(args: &RestoreFileArgs) -> anyhow::Result<Option<StartArgs>> {
     let home = Home::choose(args.dir.as_deref())?;
 
     let mark = RestoreMark::of(args, &home, &file);
+    let is_for_latest = args.to == "latest" && args.from.is_none() && !args.replace;
+    if let Some(data_dir) = home.found_data_setting().filter(|_| is_for_latest && !home.has_shop() && !mark.exists()) {
+        lost_config::write(args, &home, data_dir, file)?;
+        return home.start();
+    }
+
     let has_data = home.has_shop() && !has_lost_its_data(&home);
 
     if has_data && mark.awaits_start(&home) {

@@ -131,6 +131,16 @@ impl HostSettings<'_> {
         Ok(Config::parse_with(&self.home.config(), &text, &values)?)
     }
 
+    /// Keeps the shared settings beside existing data, which may be newer. Adds those that only the lost file had.
+    pub fn write_draft_for_data(&self) -> anyhow::Result<()> {
+        let (text, mut values) = self.split()?;
+        private_file::replace(&self.home.draft(), &text)?;
+
+        let kept = shared::cached(&self.home.draft())?.values();
+        values.retain(|key, _| !kept.contains_key(key));
+        shared::propose(&self.home.draft(), &values)
+    }
+
     pub fn write_draft(&self) -> anyhow::Result<()> {
         let (text, values) = self.split()?;
         private_file::replace(&self.home.draft(), &text)?;
