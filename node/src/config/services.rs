@@ -6,7 +6,7 @@ use agora_api::{HmrcAccess, NotificationsConfig, OutboundClient, ServiceUrls, VI
 use agora_domain::invoices::is_british_vat_number;
 use rustls::pki_types::{CertificateDer, pem::PemObject};
 
-use super::reader::ConfigReader;
+use super::{reader::ConfigReader, values::is_default};
 
 pub fn urls(reader: &mut ConfigReader<'_>, folder: &Path) -> Option<ServiceUrls> {
     let [wechat, alipay, stripe, paypal, unionpay] =
@@ -103,7 +103,7 @@ fn outbound(reader: &mut ConfigReader<'_>, folder: &Path) -> Option<OutboundClie
 fn origin(reader: &mut ConfigReader<'_>, section: &'static str, name: &'static str) -> Option<String> {
     let origin = reader.text(section, name)?.trim_end_matches('/').to_ascii_lowercase();
     let is_imitation = name == "vies_url" && origin == VIES_MOCK;
-    let is_omitted = name == "time_witness" && origin.is_empty();
+    let is_omitted = origin.is_empty() && is_default(&format!("{section}.{name}"), "");
     if !is_imitation && !is_omitted && !is_secure_origin(&origin) {
         reader.problem(
             format_args!("{section}.{name}"),

@@ -34,6 +34,12 @@ pub struct ClockGap {
     pub lasted_ms: i64,
 }
 
+impl ClockGap {
+    pub fn is_clock_ahead(&self) -> bool {
+        self.clock_ms > self.log_ms
+    }
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum GapState {
     /// Nothing shows which time is right.
@@ -69,8 +75,20 @@ pub enum TimeEvidence {
 struct OpenGap {
     clock_origin_ms: i64,
     since_ms: i64,
-    /// The value of a witness is its origin.
-    evidence: Option<TimeEvidence>,
+    finding: GapFinding,
+}
+
+/// The strongest [`TimeEvidence`] about a gap.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum GapFinding {
+    /// The first search has not ended.
+    Pending,
+    Nothing,
+    Clocks,
+    Confirmation,
+    Witness {
+        origin_ms: i64,
+    },
 }
 
 /// The gap of one node. All `now_ms` are of the monotonic clock.
@@ -91,11 +109,11 @@ impl GapKeeper {
         }
 
         self.open.take_if(|open| (open.clock_origin_ms - clock_origin_ms).abs() >= JUMP_MS_MIN);
-        let open = self.open.get_or_insert(OpenGap { clock_origin_ms, since_ms: now_ms, evidence: None });
-        match open.evidence {
-            None | Some(TimeEvidence::Nothing) => Span { earliest_ms: i64::MIN, latest_ms: i64::MAX },
-            Some(TimeEvidence::Clocks | TimeEvidence::Confirmation) => clocks,
-            Some(TimeEvidence::Witness(origin_ms)) => {
+        let open = self.open.get_or_insert(OpenGap { clock_origin_ms, since_ms: now_ms, finding: GapFinding::Pending });
+        match open.finding {
+            GapFinding::Pending | GapFinding::Nothing => Span { earliest_ms: i64::MIN, latest_ms: i64::MAX },
+            GapFinding::Clocks | GapFinding::Confirmation => clocks,
+            GapFinding::Witness { origin_ms } => {
                 Span { earliest_ms: origin_ms - WITNESS_ERROR_MS, latest_ms: origin_ms + WITNESS_ERROR_MS }
             }
         }
@@ -106,22 +124,22 @@ impl GapKeeper {
     pub(super) fn weigh(&mut self, now_ms: i64, clock_ms: i64, evidence: TimeEvidence) {
         let is_about = |open: &&mut OpenGap| (open.clock_origin_ms + now_ms - clock_ms).abs() < JUMP_MS_MIN;
         let Some(open) = self.open.as_mut().filter(is_about) else { return };
-        open.evidence = match (evidence, open.evidence) {
-            (TimeEvidence::Nothing, Some(known)) | (TimeEvidence::Clocks, Some(known @ TimeEvidence::Confirmation)) => {
-                Some(known)
-            }
-            (TimeEvidence::Witness(time_ms), _) => Some(TimeEvidence::Witness(time_ms - now_ms)),
-            (new, _) => Some(new),
+        open.finding = match (evidence, open.finding) {
+            (TimeEvidence::Nothing, GapFinding::Pending) => GapFinding::Nothing,
+            (TimeEvidence::Nothing, known) | (TimeEvidence::Clocks, known @ GapFinding::Confirmation) => known,
+            (TimeEvidence::Clocks, _) => GapFinding::Clocks,
+            (TimeEvidence::Confirmation, _) => GapFinding::Confirmation,
+            (TimeEvidence::Witness(time_ms), _) => GapFinding::Witness { origin_ms: time_ms - now_ms },
         };
     }
 
     pub(super) fn gap(&self, now_ms: i64) -> Option<ClockGap> {
         let open = self.open.as_ref()?;
-        let state = match open.evidence {
-            None | Some(TimeEvidence::Nothing) => GapState::Held,
-            Some(TimeEvidence::Witness(origin_ms)) if !contradict(origin_ms, self.log_origin_ms) => GapState::Overruled,
-            Some(TimeEvidence::Confirmation) if open.clock_origin_ms < self.log_origin_ms => GapState::Accepted,
-            Some(_) => GapState::Closing,
+        let state = match open.finding {
+            GapFinding::Pending | GapFinding::Nothing => GapState::Held,
+            GapFinding::Witness { origin_ms } if !contradict(origin_ms, self.log_origin_ms) => GapState::Overruled,
+            GapFinding::Confirmation if open.clock_origin_ms < self.log_origin_ms => GapState::Accepted,
+            GapFinding::Clocks | GapFinding::Confirmation | GapFinding::Witness { .. } => GapState::Closing,
         };
         Some(ClockGap {
             state,
@@ -133,14 +151,14 @@ impl GapKeeper {
 
     /// Whether a new epoch waits, so that an ordinary restart dates no order in the past.
     pub(super) fn awaits_witness(&self, now_ms: i64) -> bool {
-        self.open.as_ref().is_some_and(|open| open.evidence.is_none() && now_ms - open.since_ms < WITNESS_WAIT_MS)
+        self.open
+            .as_ref()
+            .is_some_and(|open| open.finding == GapFinding::Pending && now_ms - open.since_ms < WITNESS_WAIT_MS)
     }
 
     fn witness_origin_ms(&self) -> Option<i64> {
-        match self.open.as_ref()?.evidence? {
-            TimeEvidence::Witness(origin_ms) => Some(origin_ms),
-            TimeEvidence::Nothing | TimeEvidence::Clocks | TimeEvidence::Confirmation => None,
-        }
+        let GapFinding::Witness { origin_ms } = self.open.as_ref()?.finding else { return None };
+        Some(origin_ms)
     }
 }
 
@@ -148,20 +166,20 @@ impl GapKeeper {
 pub(super) struct TimeOrigins {
     log_ms: AtomicI64,
     witness_ms: AtomicI64,
-    /// Whether log time is held. Otherwise it follows a clock that is ahead within moments.
-    is_held: AtomicBool,
+    /// Whether log time is held at a gap. Otherwise it follows a clock that is ahead within moments.
+    may_hold: AtomicBool,
 }
 
 impl Default for TimeOrigins {
     fn default() -> Self {
-        Self { log_ms: AtomicI64::new(UNKNOWN), witness_ms: AtomicI64::new(UNKNOWN), is_held: AtomicBool::new(false) }
+        Self { log_ms: AtomicI64::new(UNKNOWN), witness_ms: AtomicI64::new(UNKNOWN), may_hold: AtomicBool::new(false) }
     }
 }
 
 impl TimeOrigins {
-    pub(super) fn set_log(&self, origin_ms: i64, is_held: bool) {
+    pub(super) fn set_log(&self, origin_ms: i64, may_hold: bool) {
         self.log_ms.store(origin_ms, Ordering::Relaxed);
-        self.is_held.store(is_held, Ordering::Relaxed);
+        self.may_hold.store(may_hold, Ordering::Relaxed);
     }
 
     pub(super) fn set_witness(&self, keeper: &GapKeeper) {
@@ -177,7 +195,7 @@ impl TimeOrigins {
         }
 
         let log_ms = origin_ms + now_ms;
-        let follows_clock = wall_ms > log_ms && !self.is_held.load(Ordering::Relaxed);
+        let follows_clock = wall_ms > log_ms && !self.may_hold.load(Ordering::Relaxed);
         if contradict(log_ms, wall_ms) && !follows_clock { log_ms } else { wall_ms }
     }
 

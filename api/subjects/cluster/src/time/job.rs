@@ -18,8 +18,7 @@ const PAUSES: Backoff<Duration> = Backoff { first: Duration::from_secs(1), max: 
 
 /// Returns the time until log time follows the clocks without evidence, in milliseconds.
 pub fn patience_ms(gap: ClockGap) -> Option<i64> {
-    let is_clock_ahead = gap.state == GapState::Held && gap.clock_ms > gap.log_ms;
-    is_clock_ahead.then(|| (PATIENCE_MS - gap.lasted_ms).max(0))
+    (gap.state == GapState::Held && gap.is_clock_ahead()).then(|| (PATIENCE_MS - gap.lasted_ms).max(0))
 }
 
 pub async fn seek_evidence(api: ApiState) -> JobResult {

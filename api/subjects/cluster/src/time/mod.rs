@@ -102,10 +102,9 @@ pub enum TimeState {
 
 impl TimeState {
     fn of(gap: ClockGap) -> Self {
-        let is_clock_ahead = gap.clock_ms > gap.log_ms;
         match gap.state {
             GapState::Overruled => Self::ClockWrong,
-            GapState::Held | GapState::Closing if is_clock_ahead => Self::ClockAhead,
+            GapState::Held | GapState::Closing if gap.is_clock_ahead() => Self::ClockAhead,
             GapState::Held => Self::ClockBehind,
             GapState::Closing | GapState::Accepted => Self::ShopAhead,
         }
