@@ -15,6 +15,7 @@ import { Item, Menu } from '../components/menu.js';
 import { ActionDialog, Confirm } from '../components/overlay.js';
 import { Card, Page, Pairs, UnloadedCard } from '../components/page.js';
 import { Banner, Loading, Reason } from '../components/state.js';
+import { TimeCard } from './shop-time.js';
 
 /** @typedef {import('../../browser/types').Member} Member */
 /** @typedef {import('../../browser/types').ClusterStatus} Status */
@@ -77,6 +78,7 @@ export default function Cluster() {
           detail=${t('Check its address, its peer.listen and the firewall.')}
         />
       `)}
+      <${TimeCard} />
       <section class="card lanes" aria-label=${t('The log on each node')}>
         <header class="line" data-wrap data-gap="l">
           <h2>${status.members.length > 1 ? t('One log, {n} copies', { n: status.members.length }) : t('The log')}</h2>

@@ -28,7 +28,7 @@ use agora_backup::{
 };
 use agora_client::table::grouped;
 use agora_domain::{document::TERMS_LEVEL, media::MediaFile, time::Timestamp};
-use agora_raft::{FOUNDED_GENERATION, Member, Restore, found_node, voters_in, voters_of};
+use agora_raft::{FOUNDED_GENERATION, Member, Restore, contradict, found_node, voters_in, voters_of};
 use agora_storage::{Disk, FileDisk, LogPosition, OpenedRows, Rows, backup::Successor};
 use anyhow::{Context, bail, ensure};
 use serde_json::json;
@@ -191,6 +191,10 @@ pub fn restore_node(
         text += &format!("the backup lacks {missing}: keep the old nodes' pictures, or upload them again\n");
     }
     text += &revocations::result_text(&revocations, &repeated);
+    if contradict(header.created_ms, now_ms()?) && !config.backup.is_copy {
+        text += "after the start, run `agora cluster time confirm` if this host's clock is right; without a witness, the \
+                 shop would sell by the backup's time for ten minutes\n";
+    }
     // Release 0.8 would not archive the repeated entries.
     if level < TERMS_LEVEL && !revocations.list.is_empty() {
         text += "start the nodes with this release; to return to an earlier one, restore with that one\n";

@@ -1,0 +1,73 @@
+// The shop's time beside that of its clocks. It is shown only while something is wrong with it.
+
+import { send, useResource } from '../lib/api.js';
+import { time } from '../../browser/lib/format.js';
+import { t } from '../../browser/lib/i18n.js';
+import { may } from '../lib/session.js';
+import { html, useState } from '../../browser/lib/ui.js';
+import { Button } from '../components/actions.js';
+import { useWrite } from '../components/edit.js';
+import { Confirm } from '../components/overlay.js';
+import { Card, Pairs } from '../components/page.js';
+import { Banner } from '../components/state.js';
+
+/** @typedef {import('../../browser/types').ShopTime} ShopTime */
+
+/** @param {string} at */
+const moment = at => time(at, { dateStyle: 'medium', timeStyle: 'short' });
+
+/** @param {ShopTime} shopTime */
+function explanation({ state, in_doubt }) {
+  if (in_doubt) return t('The shop sells, but deadlines, payouts and invoices wait until its time is certain.');
+  return state === 'CLOCK_WRONG'
+    ? t('The server’s clock is wrong. The shop keeps the right time.')
+    : t('The shop is ahead of the right time, and runs slower until it is right.');
+}
+
+/** @param {{ shopTime: ShopTime, onClose: () => void }} props */
+function ConfirmClock({ shopTime, onClose }) {
+  const { busy, problem, run } = useWrite(() => {});
+  const confirm = () => run(() => send('POST', '/cluster/time/confirm').then(onClose), t('The time is confirmed'));
+  return html`
+    <${Confirm} title=${t('Is the clock right?')} verb=${t('Confirm the time')} ...${{ busy, problem, onClose }} onConfirm=${confirm}>
+      <p>
+        ${t('Confirm only if it is {time} now. Orders that are overdue by then expire, and this cannot be undone.', {
+          time: moment(shopTime.clock_at),
+        })}
+      </p>
+    <//>
+  `;
+}
+
+export function TimeCard() {
+  const shopTime = /** @type {ShopTime | undefined} */ (useResource('/cluster/time').data);
+  const [isConfirming, setConfirming] = useState(false);
+  if (!shopTime || shopTime.state === 'AGREED') return null;
+
+  return html`
+    <${Card} title=${t('Time')}>
+      <div class="stack">
+        <${Banner} tone="warn" text=${explanation(shopTime)} />
+        <${Pairs}
+          of=${[
+            [t('The shop’s time'), moment(shopTime.shop_at)],
+            [t('The server’s clock'), moment(shopTime.clock_at)],
+            shopTime.doubt_ends_at && [t('The shop follows the clock from'), moment(shopTime.doubt_ends_at)],
+          ]}
+        />
+        ${shopTime.in_doubt && html`<p>${t('If the clock is wrong, set it on the server. The shop then continues by itself.')}</p>`}
+        ${shopTime.in_doubt && !may('cluster:write') && html`
+          <p>${t('If it is right, run this on the server:')} <code>sudo agora cluster time confirm</code></p>
+        `}
+        ${shopTime.in_doubt && may('cluster:write') && html`
+          <div class="btn-row">
+            <${Button} icon="check" onClick=${() => setConfirming(true)}>
+              ${t('The clock is right')}
+            <//>
+          </div>
+        `}
+      </div>
+      ${isConfirming && html`<${ConfirmClock} shopTime=${shopTime} onClose=${() => setConfirming(false)} />`}
+    <//>
+  `;
+}
