@@ -223,6 +223,8 @@ async fn send_request(context: &Context, request: &AdminRequest) {
 pub async fn begin(context: &Context, name: &str, kind: &str, nodes: &[NodeId], detail: &str) -> FaultId {
     context.wait_for_load().await;
     let targets = context.targets(nodes).await;
+    // On a fast machine, all requests can end while the roles are read.
+    context.wait_for_load().await;
     context.begin_fault(name, kind, targets, detail)
 }
 
