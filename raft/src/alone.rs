@@ -4,11 +4,12 @@
 
 use std::sync::Arc;
 
-use agora_storage::disk::{Disk, OpenedRows};
+use agora_storage::disk::Disk;
 use agora_storage::log::{Identity, PurgeMark};
 use agora_storage::meta::LogPosition;
+use agora_storage::open::verified_rows;
 use agora_storage::rows::Rows;
-use agora_storage::{Error, Result, codec, scrub};
+use agora_storage::{Error, Result, codec};
 
 use crate::config::{RaftConfig, SpareRows};
 use crate::lineage::members_of;
@@ -22,16 +23,8 @@ pub(crate) fn is_alone(config: &RaftConfig, log: &LogHandle) -> bool {
 
 /// Discards the entries that intact rows contain, so that damage among them no longer matters.
 pub(crate) fn mend_log(disk: &dyn Disk, node: u64) -> Result<()> {
-    let [generation] = disk.list_generations()?[..] else {
-        return Err(Error::Missing("the current rows are not known".to_owned()));
-    };
-    let rows = match disk.open_rows(generation, 0)? {
-        OpenedRows::Ready(rows) => rows,
-        OpenedRows::Lost { reason } => return Err(Error::corrupt(reason)),
-    };
-
+    let (generation, rows) = verified_rows(disk)?;
     let at = position_if_alone(&*rows, node)?;
-    scrub::verify(&*rows.view()?)?;
     rows.sync()?;
     disk.purge_damaged_log(generation, PurgeMark { index: at.index, mark: codec::encode(&at) })?;
     tracing::warn!(

@@ -37,6 +37,7 @@ use crate::{
     log::{Identity, LogBounds, LogOp, LogStore},
     meta::{self, StateHeader},
     rows::Rows,
+    scrub,
     snapshot::check_format,
 };
 
@@ -240,5 +241,16 @@ fn damaged_identity(error: Error) -> Error {
         Error::Corrupt(what) => Error::LogLost(format!("the identity in the log is damaged: {what}")),
         Error::NewerFormat { found, known, .. } => Error::NewerFormat { what: "the data directory", found, known },
         other => other,
+    }
+}
+
+/// Opens and verifies the only generation of rows, for when no log tells which one is current.
+pub fn verified_rows(disk: &dyn Disk) -> Result<(u64, Arc<dyn Rows>)> {
+    let [generation] = disk.list_generations()?[..] else {
+        return Err(Error::Missing("the current rows are not known".to_owned()));
+    };
+    match disk.open_rows(generation, 0)? {
+        OpenedRows::Ready(rows) => scrub::verify(&*rows.view()?).map(|_| (generation, Arc::clone(&rows))),
+        OpenedRows::Lost { reason } => Err(Error::corrupt(reason)),
     }
 }

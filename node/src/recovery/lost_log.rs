@@ -6,7 +6,7 @@ use agora_actors::ReadView;
 use agora_api::open_library;
 use agora_backup::Repository;
 use agora_domain::time::Timestamp;
-use agora_storage::{Disk, Error as StorageError, FileDisk, OpenedRows, scrub};
+use agora_storage::{Disk, Error as StorageError, FileDisk, open::verified_rows};
 use anyhow::{Context, bail, ensure};
 
 use super::{
@@ -62,13 +62,7 @@ pub fn recover(args: &RecoverArgs, config: &Config, home: &FileDisk) -> anyhow::
 }
 
 fn rows_end(home: &FileDisk) -> anyhow::Result<RowsEnd> {
-    let [generation] = home.list_generations()?[..] else { bail!("the current ones are not known") };
-    let rows = match home.open_rows(generation, 0)? {
-        OpenedRows::Ready(rows) => rows,
-        OpenedRows::Lost { reason } => bail!(reason),
-    };
-    scrub::verify(&*rows.view()?)?;
-
+    let (generation, rows) = verified_rows(home)?;
     let view = ReadView::of(&*rows)?;
     let time_ms = view.state().log_time_ms;
     ensure!(time_ms > 0, "they are empty");
