@@ -137,9 +137,7 @@ fn check_voters(status: &Answer) -> anyhow::Result<()> {
 /// Returns the voter that should become the leader: the healthy follower with the highest applied
 /// index.
 fn successor(status: &ClusterStatus) -> Option<u64> {
-    let fit = |member: &&MemberView| {
-        member.role == "follower" && shown_health(member) == "ok" && Some(member.id) != status.leader
-    };
+    let fit = |member: &&MemberView| member.role == "follower" && member.can_lead() && Some(member.id) != status.leader;
     Some(status.members.iter().filter(fit).max_by_key(|member| member.applied_index)?.id)
 }
 
@@ -215,7 +213,7 @@ fn status_text(status: &ClusterStatus) -> String {
                 grouped(member.applied_index),
                 if member.role == "leader" { "-".to_owned() } else { grouped(member.lag) },
                 member.version.clone(),
-                shown_health(member),
+                member.shown_health().to_owned(),
                 or_dash(member.heard_ms.map(grouped)),
                 digest(member),
             ]
@@ -231,15 +229,6 @@ fn status_text(status: &ClusterStatus) -> String {
     let disks = disks_text(status);
     let problems = problems_text(status);
     format!("{}{disks}{problems}{leader} · {ok} of {all} voters ok, {needed} needed\n", table::render(&COLUMNS, &rows))
-}
-
-fn shown_health(member: &MemberView) -> String {
-    let is_full = member.disk.as_ref().is_some_and(|disk| ["full", "exhausted"].contains(&disk.state.as_str()));
-    match member.is_healthy() {
-        true if member.cut_off => "cut_off".to_owned(),
-        true if is_full => "disk_full".to_owned(),
-        _ => member.health.clone(),
-    }
 }
 
 /// Returns a line for each missing connection and unfinished join, and for each reason why the responding node is not ready.
@@ -275,7 +264,8 @@ struct Voters {
 
 impl Voters {
     fn of(status: &ClusterStatus) -> Voters {
-        let healths: Vec<String> = status.members.iter().filter(|member| member.is_voter()).map(shown_health).collect();
+        let voters = status.members.iter().filter(|member| member.is_voter());
+        let healths = Vec::from_iter(voters.map(MemberView::shown_health));
         let count = |is_counted: fn(&str) -> bool| healths.iter().filter(|health| is_counted(health)).count();
         Voters {
             leader: status.leader,

@@ -21,7 +21,7 @@ use agora_api_base::{
     },
 };
 use agora_domain::people::Permission;
-use agora_raft::{BrokenLink, CheckpointReport, Health, MemberStatus, Role, Status};
+use agora_raft::{BrokenLink, CheckpointReport, DiskState, Health, MemberStatus, Role, Status};
 use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize, de};
@@ -324,6 +324,24 @@ impl MemberView {
     /// Whether its join is complete. A node that has not copied its own record yet shows itself as a standby.
     pub fn has_joined(&self) -> bool {
         [VOTER, SPARE, READER].contains(&self.duty.as_str()) && self.waits_for.is_none()
+    }
+
+    /// Returns the health, or what else keeps a healthy member from selling.
+    pub fn shown_health(&self) -> &str {
+        match self.is_healthy() {
+            true if self.cut_off => "cut_off",
+            true if self.has_full_disk() => "disk_full",
+            _ => &self.health,
+        }
+    }
+
+    pub fn can_lead(&self) -> bool {
+        self.is_healthy() && !self.cut_off && !self.has_full_disk()
+    }
+
+    fn has_full_disk(&self) -> bool {
+        let full = [DiskState::Full, DiskState::Exhausted].map(variant_name);
+        self.disk.as_ref().is_some_and(|disk| full.contains(&disk.state))
     }
 
     /// Returns the duty of a learner that has joined, and otherwise the role.

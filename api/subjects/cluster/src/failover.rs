@@ -51,7 +51,12 @@ enum VoterProbe {
 pub async fn await_closing(api: &ApiState) {
     let mut was_due = false;
     loop {
-        sleep(CHECK_INTERVAL).await;
+        // The pause of an idle node can be shorter.
+        if was_due {
+            sleep(CHECK_INTERVAL).await
+        } else {
+            api.shop.cluster().pause(CHECK_INTERVAL).await
+        }
         let is_due = leaves_buyers_to_others(api).await;
         if was_due && is_due {
             return;
