@@ -6,6 +6,7 @@ use agora_apply::schema;
 use agora_domain::{
     Uid,
     document::{DocumentList, ListKey},
+    time_returns::{IdRun, TimeReturns},
 };
 use agora_storage::{Error, Keyspace, Result, rows::RowView};
 
@@ -16,28 +17,38 @@ pub(crate) fn documents_in(
     list: DocumentList,
     after: Option<Uid>,
 ) -> impl Iterator<Item = Result<Uid>> + '_ {
-    sorted_documents_in(view, list, after, false)
+    let [first, last] =
+        [after.unwrap_or(Uid(0)), Uid(u128::MAX)].map(|id| schema::document_list(list.kind, list.key, id));
+    let from = if after.is_some() { Bound::Excluded(&*first) } else { Bound::Included(&*first) };
+    view.scan(Keyspace::Index, from, Bound::Included(&last), false).map(|row| document_id(&row?.0))
 }
 
-/// Returns the ids of the documents in a list, oldest or newest first. `after` is the last document
-/// of the previous page.
-pub(crate) fn sorted_documents_in(
-    view: &dyn RowView,
+/// Returns the ids of the documents in a list, in the order in which they were made or the reverse. `after` is the last
+/// document of the previous page. Postdated ones have their place at the return, or they would look like the newest.
+pub(crate) fn documents_by_age<'a>(
+    view: &'a dyn RowView,
     list: DocumentList,
     after: Option<Uid>,
     newest_first: bool,
-) -> impl Iterator<Item = Result<Uid>> + '_ {
-    let key = |id| schema::document_list(list.kind, list.key, id);
-    let (first, last) = match after {
-        Some(after) if newest_first => (key(Uid(0)), key(after)),
-        after => (key(after.unwrap_or(Uid(0))), key(Uid(u128::MAX))),
-    };
-    let (mut from, mut to) = (Bound::Included(&*first), Bound::Included(&*last));
-    if after.is_some() {
-        let edge = if newest_first { &mut to } else { &mut from };
-        *edge = Bound::Excluded(if newest_first { &*last } else { &*first });
+    returns: &'a TimeReturns,
+) -> impl Iterator<Item = Result<Uid>> + 'a {
+    let mut runs = returns.runs();
+    if newest_first {
+        runs.reverse();
     }
-    view.scan(Keyspace::Index, from, to, newest_first).map(|row| document_id(&row?.0))
+
+    let is_passed = move |run: &IdRun| after.is_some_and(|after| !returns.is_in(run, after));
+    runs.into_iter().skip_while(is_passed).flat_map(move |run| {
+        let key = |id| schema::document_list(list.kind, list.key, id);
+        let mut ends = [*run.ids.start(), *run.ids.end()].map(|id| Bound::Included(key(id)));
+        if let Some(after) = after.filter(|after| returns.is_in(&run, *after)) {
+            ends[usize::from(newest_first)] = Bound::Excluded(key(after));
+        }
+
+        let [from, to] = ends.each_ref().map(|end| end.as_ref().map(|key| &**key));
+        let ids = view.scan(Keyspace::Index, from, to, newest_first).map(|row| document_id(&row?.0));
+        ids.filter(move |id| id.as_ref().ok().is_none_or(|id| returns.is_in(&run, *id)))
+    })
 }
 
 /// Returns the ids of the documents whose key is at least `from` and less than `to`.

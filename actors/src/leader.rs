@@ -4,19 +4,25 @@
 //! Every node has a [`Leader`], for its own writes and for those forwarded by other nodes. It
 //! decides only while its node is the leader.
 
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::{
+        Arc,
+        atomic::{AtomicI64, AtomicU64, Ordering::SeqCst},
+    },
+    time::Duration,
+};
 
 use agora_apply::{
     TransactionResult, answer,
     schema::{self, OUTCOME_BUCKETS_MAX},
 };
 use agora_domain::{
-    AUDIT_LEVEL, Command, Document, KeyRef, Order, Rejection, Transaction,
+    AUDIT_LEVEL, Command, KeyRef, Order, Rejection, Transaction,
     people::{Credential, Requester},
     transaction::{Outcome, OutcomeRow},
 };
 use agora_raft::{Lost, Pending, Placed, Refused};
-use agora_storage::{Keyspace, StateHeader, codec, meta};
+use agora_storage::{Keyspace, Rows, StateHeader, codec, meta};
 use bytes::Bytes;
 use tokio::time::Instant;
 
@@ -43,12 +49,32 @@ pub(crate) struct Leader {
     order_counter: OrderCounter,
     turnstile: tokio::sync::Mutex<()>,
     inflight: Arc<InFlight>,
+    returned: ReturnedTime,
+}
+
+/// The sum of all returns of log time. It changes only with a fence, and only rises.
+#[derive(Default)]
+struct ReturnedTime {
+    /// The latest reign that has read it.
+    reign: AtomicU64,
+    total_ms: AtomicI64,
+}
+
+impl ReturnedTime {
+    fn total_ms(&self, rows: &dyn Rows, reign: u64) -> agora_storage::Result<i64> {
+        if self.reign.load(SeqCst) < reign {
+            self.total_ms.fetch_max(schema::load_returns(|keyspace, key| rows.get(keyspace, key))?.total_ms(), SeqCst);
+            self.reign.fetch_max(reign, SeqCst);
+        }
+        Ok(self.total_ms.load(SeqCst))
+    }
 }
 
 impl Leader {
     pub(crate) fn new(node: Arc<ShopNode>) -> Self {
         let (ids, order_counter) = (IdMaker::default(), OrderCounter::new(Arc::clone(&node.settings)));
-        Self { node, ids, order_counter, turnstile: tokio::sync::Mutex::default(), inflight: Arc::default() }
+        let returned = ReturnedTime::default();
+        Self { node, ids, order_counter, turnstile: tokio::sync::Mutex::default(), inflight: Arc::default(), returned }
     }
 
     /// Decides a write from this node's clients or from another node. `retry` means that an earlier
@@ -253,7 +279,7 @@ impl Leader {
     async fn check_credential(&self, credential: Credential) -> Result<(), WriteError> {
         let is_valid = || {
             let rows = self.node.raft.rows();
-            credentials::is_valid(credential, &|id| schema::load::<Document>(rows.as_ref(), id.0))
+            credentials::is_valid(credential, &|keyspace, key| rows.get(keyspace, key))
                 .map_err(|error| WriteError::Internal(error.to_string()))
         };
         if is_valid()? {
@@ -286,9 +312,11 @@ impl Leader {
     /// Returns the outcome stored under a key's hash, if any. This is very cheap for a new key.
     fn kept(&self, hash: u128) -> agora_storage::Result<Option<OutcomeRow>> {
         let rows = self.node.raft.rows();
+        let journal = self.node.journal();
+        let returned_ms = self.returned.total_ms(rows.as_ref(), journal.reign().map_or(0, |reign| reign.number))?;
         // Search one bucket more than are kept, because the next applied entry may still belong to
         // the bucket before the current one.
-        let newest = schema::outcome_bucket(self.node.journal().log_time_ms());
+        let newest = schema::outcome_bucket(journal.log_time_ms() + returned_ms);
         let newest_first = (newest.saturating_sub(OUTCOME_BUCKETS_MAX as u32)..=newest).rev();
         answer::find_outcome(newest_first, hash, |keyspace, key| rows.get(keyspace, key))
     }

@@ -1,17 +1,16 @@
-//! Gives orders their ids, which contain their short numbers, without a lock and without a row.
+//! Gives orders their ids, which contain their short numbers, without a row.
 //!
-//! **A higher count has a higher id.** A request reads the counter, then advances the clock, and then
-//! takes the count unless another one was faster. The request with the next count has read the
-//! counter after that, so its time is no earlier. An epoch begins after its fence, with the time and
-//! the count of the last order in the rows. So that order always has the highest count.
+//! **A higher count has a higher id**, unless a return of log time lies between the two. An epoch begins
+//! after its fence, with the time and the count of the last order in the rows.
 
 use std::sync::{
     Arc,
-    atomic::{AtomicI64, AtomicU64, Ordering::SeqCst},
+    atomic::{AtomicU64, Ordering::SeqCst},
 };
 
 use agora_domain::{OrderId, SkuId, document::AUDIT_LEVEL, id::OrderSerial};
 use agora_storage::{Error, Result, rows::Rows};
+use parking_lot::Mutex;
 
 use crate::{read::ReadView, settings::SettingsInForce};
 
@@ -19,12 +18,40 @@ use crate::{read::ReadView, settings::SettingsInForce};
 #[derive(Debug, Default)]
 pub struct OrderCounter {
     settings: Arc<SettingsInForce>,
-    /// Twice the latest reign that has read the rows, plus 1 if its orders have serials.
-    begun: AtomicU64,
-    next: AtomicU64,
-    clock_ms: AtomicI64,
+    position: Mutex<CounterPosition>,
     /// One bit for all SKUs whose ids end alike: whether the last order of one has failed.
     failing: AtomicU64,
+}
+
+#[derive(Debug, Default)]
+struct CounterPosition {
+    /// The latest reign that has read the rows.
+    reign: u64,
+    has_serials: bool,
+    next: u64,
+    /// The time of the last id.
+    clock_ms: i64,
+}
+
+impl CounterPosition {
+    /// The feature level changes only with a fence.
+    fn begin(&mut self, view: &ReadView, reign: u64) -> Result<()> {
+        let returns = view.time_returns()?;
+        *self = Self {
+            reign,
+            has_serials: view.state().feature_level >= AUDIT_LEVEL,
+            next: self.next.max(view.next_order_count()?),
+            clock_ms: view.last_order()?.map_or(0, |last| returns.id_ms(last.0)),
+        };
+        Ok(())
+    }
+
+    fn count(&mut self, now_ms: i64, (start_at, prefix): (u64, usize)) -> Option<OrderId> {
+        let count = self.next.max(start_at);
+        self.next = count + 1;
+        self.clock_ms = self.clock_ms.max(now_ms);
+        OrderSerial { count, prefix }.id(self.clock_ms, self.reign)
+    }
 }
 
 fn bits_of(items: &[(SkuId, u32)]) -> u64 {
@@ -36,37 +63,17 @@ impl OrderCounter {
         Self { settings, ..Self::default() }
     }
 
-    /// Returns the next id, or `None` below feature level 8.
+    /// Returns the next id; `None` below feature level 8, and in a reign that is over.
     pub(crate) fn take(&self, rows: &dyn Rows, now_ms: i64, reign: u64) -> Result<Option<OrderId>> {
-        if self.begun.load(SeqCst) / 2 < reign {
-            self.begin(&ReadView::of(rows)?, reign)?;
+        let mut position = self.position.lock();
+        if position.reign < reign {
+            position.begin(&ReadView::of(rows)?, reign)?;
         }
-        if self.begun.load(SeqCst).is_multiple_of(2) {
+        if position.reign > reign || !position.has_serials {
             return Ok(None);
         }
-        self.count(now_ms, reign).map(Some).ok_or_else(|| Error::corrupt("all order numbers are used"))
-    }
-
-    /// Only raises values, so any number of requests may do this at once, also late ones. The feature
-    /// level changes only with a fence.
-    fn begin(&self, view: &ReadView, reign: u64) -> Result<()> {
-        self.clock_ms.fetch_max(view.order_up_to(u128::MAX)?.map_or(0, |last| last.0.time_ms()), SeqCst);
-        self.next.fetch_max(view.next_order_count()?, SeqCst);
-        self.begun.fetch_max(reign * 2 + u64::from(view.state().feature_level >= AUDIT_LEVEL), SeqCst);
-        Ok(())
-    }
-
-    fn count(&self, now_ms: i64, reign: u64) -> Option<OrderId> {
-        let (start_at, prefix) = self.settings.numbering();
-        // Repeats only if another request has made progress.
-        loop {
-            let next = self.next.load(SeqCst);
-            let time_ms = self.clock_ms.fetch_max(now_ms, SeqCst).max(now_ms);
-            let count = next.max(start_at);
-            if self.next.compare_exchange(next, count + 1, SeqCst, SeqCst).is_ok() {
-                return OrderSerial { count, prefix }.id(time_ms, reign);
-            }
-        }
+        let id = position.count(now_ms, self.settings.numbering());
+        id.map(Some).ok_or_else(|| Error::corrupt("all order numbers are used"))
     }
 
     /// Whether an order of these SKUs is likely to fail, and so to waste its number.
@@ -90,12 +97,10 @@ mod tests {
     /// bossanova808/CommerceFriendlyOrderNumbers #4: a later order had the lower number.
     #[test]
     fn ids_sort_like_their_counts_whatever_times_the_requests_have_read() {
-        let counter = &OrderCounter::default();
-        let take = |lag_ms: i64| Vec::from_iter((0..5_000).map(|at| counter.count(1_000 + at - lag_ms, 1).unwrap()));
-        let mut ids: Vec<OrderId> = std::thread::scope(|scope| {
-            let threads = [0, 7, 300, 900].map(|lag_ms| scope.spawn(move || take(lag_ms)));
-            threads.into_iter().flat_map(|thread| thread.join().unwrap()).collect()
-        });
+        let mut position = CounterPosition::default();
+        let lags_ms = [0, 7, 300, 900].into_iter().cycle();
+        let times_ms = (1_000..21_000).zip(lags_ms).map(|(now_ms, lag_ms)| now_ms - lag_ms);
+        let mut ids = Vec::from_iter(times_ms.map(|time_ms| position.count(time_ms, (0, 0)).unwrap()));
         ids.sort_unstable();
         assert!(ids.iter().map(|id| id.serial().unwrap().count).eq(0..20_000));
     }

@@ -3,7 +3,7 @@
 //! A view is opened after the requested consistency is reached. Everything read through it is the
 //! state at one log index. The length of each scan is limited by the page size.
 
-use std::{ops::Bound, time::Duration};
+use std::{ops::Bound, sync::OnceLock, time::Duration};
 
 use agora_apply::{
     answer,
@@ -17,6 +17,7 @@ use agora_domain::{
     fact::{EntryFact, Fact},
     ledger::LedgerRow,
     quota::{Quota, QuotaKey},
+    time_returns::TimeReturns,
     transaction::OutcomeRow,
 };
 use agora_storage::{
@@ -74,6 +75,7 @@ mod shared;
 mod shipping_manifest;
 mod tax_facts;
 mod tax_plans;
+mod time_returns;
 mod translations;
 mod unbilled_parcels;
 mod vat_checks;
@@ -168,6 +170,7 @@ pub struct ReadView {
     leader: Option<u64>,
     staleness: Option<Duration>,
     kept: products::KeptProducts,
+    returns: OnceLock<TimeReturns>,
 }
 
 fn decode_meta<T: DeserializeOwned + Default>(view: &dyn RowView, name: &[u8]) -> Result<T> {
@@ -180,7 +183,7 @@ impl ReadView {
         let state = decode_meta(view.as_ref(), meta::STATE)?;
         let position = decode_meta(view.as_ref(), meta::APPLIED)?;
         let view = TieredView::new(view, None);
-        Ok(Self { view, state, position, node, leader, staleness, kept: Default::default() })
+        Ok(Self { view, state, position, node, leader, staleness, kept: Default::default(), returns: OnceLock::new() })
     }
 
     /// Opens a view that does not report where it was read, as for a decision.

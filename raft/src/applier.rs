@@ -323,7 +323,7 @@ impl ApplyProgress {
                 self.checkpoints.push_back(Checkpoint { index: at.index, state });
             }
             Some(EntryKind::Transactions) => self.since_checkpoint += 1,
-            Some(EntryKind::Fence) | None => {}
+            Some(EntryKind::Fence | EntryKind::Return) | None => {}
         }
     }
 }

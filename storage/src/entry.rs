@@ -43,6 +43,14 @@ pub enum EntryKind {
     Transactions,
     /// Contains a [`CheckpointBody`] as its only payload.
     Checkpoint,
+    /// A fence that sets log time back to its own. From feature level 10.
+    Return,
+}
+
+impl EntryKind {
+    pub fn begins_reign(self) -> bool {
+        matches!(self, Self::Fence | Self::Return)
+    }
 }
 
 /// Metadata of an entry.
@@ -58,7 +66,7 @@ pub struct EntryHeader {
     pub node: u64,
     /// Number assigned by the proposer, by which it finds the requests that wait for this entry.
     pub sequence: u64,
-    /// Log time, in milliseconds since 1970. It is never earlier than that of the previous entry.
+    /// Log time, in milliseconds since 1970. Only that of a return is earlier than the previous one.
     pub log_time_ms: i64,
     /// Feature level by which the entry is applied.
     pub feature_level: u32,

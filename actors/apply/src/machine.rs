@@ -14,6 +14,7 @@ use agora_domain::{
     fact::EntryFact,
     people::Origin,
     rewrite::{Rewrite, RewrittenEntity},
+    time_returns::{TimeReturn, TimeReturns},
     transaction::{Outcome, OutcomeRow, StoredAnswer},
 };
 use agora_storage::{
@@ -48,7 +49,7 @@ use crate::{
 /// | 7 | 0.7 | stock by location, reservations, transfers, alerts, shipments and after-sales cases |
 /// | 8 | 0.8 | the actor of each event, protections, disputes and corrected orders |
 /// | 9 | 0.9 | orders that keep their terms; more protections |
-/// | 10 | 0.10 | reasons of holds; shortfalls of orders and of stock; gift codes that staff cannot redirect; messages about buyers' changes; the faults of messages; leaps of log time need evidence |
+/// | 10 | 0.10 | reasons of holds; shortfalls of orders and of stock; gift codes that staff cannot redirect; messages about buyers' changes; the faults of messages; leaps of log time need evidence, and it can return |
 pub const FEATURE_LEVEL: u32 = 10;
 
 /// Feature level from which stored responses are deleted by the number of newer buckets instead of
@@ -172,6 +173,7 @@ struct Mark {
 #[derive(Default)]
 pub struct Machine {
     state: StateHeader,
+    returns: TimeReturns,
     staged: Staged,
     /// Number of rows and bytes in the last batch. The next batch reserves the same capacity.
     last_batch: (usize, usize),
@@ -188,7 +190,8 @@ impl Machine {
             Some(bytes) => codec::decode(&bytes)?,
             None => StateHeader::default(),
         };
-        Ok(Self { state, staged: Staged::default(), last_batch: (0, 0), tables: Tables::open(rows)? })
+        let returns = schema::load_returns(|keyspace, key| rows.get(keyspace, key))?;
+        Ok(Self { state, returns, staged: Staged::default(), last_batch: (0, 0), tables: Tables::open(rows)? })
     }
 
     /// The state after the last applied entry.
@@ -264,12 +267,15 @@ impl Machine {
         // The entry that raised the level may not be applied yet when a new leader closes its
         // fence.
         self.state.feature_level = self.state.feature_level.max(header.feature_level);
-        // The leader never stamps an entry with an earlier time than the last one. The maximum only
+        if header.kind == EntryKind::Return && header.log_time_ms < self.state.log_time_ms {
+            return self.apply_return(rows, position, header.log_time_ms);
+        }
+        // The leader stamps no other entry with an earlier time than the last one. The maximum only
         // guards against a faulty leader.
         self.state.log_time_ms = self.state.log_time_ms.max(header.log_time_ms);
         let at = At { index: position.index, time_ms: self.state.log_time_ms };
         match header.kind {
-            EntryKind::Fence => {
+            EntryKind::Fence | EntryKind::Return => {
                 self.state.reign += 1;
                 self.apply_blank(rows, position)
             }
@@ -306,6 +312,25 @@ impl Machine {
                 Ok(result)
             }
         }
+    }
+
+    fn apply_return(
+        &mut self,
+        rows: &dyn Rows,
+        position: LogPosition,
+        to_ms: i64,
+    ) -> Result<EntryResult, ApplyFailure> {
+        let from_ms = std::mem::replace(&mut self.state.log_time_ms, to_ms);
+        self.state.reign += 1;
+        self.returns.0.push(TimeReturn { index: position.index, reign: self.state.reign, from_ms, to_ms });
+
+        let mut batch = Batch::new(position.index);
+        match rows.get(Keyspace::Index, &schema::RETURNS)? {
+            Some(old) => batch.replace(Keyspace::Index, schema::RETURNS, &old, schema::encode(&self.returns)),
+            None => batch.insert(Keyspace::Index, schema::RETURNS, schema::encode(&self.returns)),
+        }
+        self.commit(rows, position, batch)?;
+        Ok(self.nothing_happened(position))
     }
 
     fn nothing_happened(&self, position: LogPosition) -> EntryResult {
@@ -376,7 +401,7 @@ impl Machine {
         let entry =
             EntryFact { time_ms: at.time_ms, reign: self.state.reign, prev_head: self.state.chain_head, outcomes_hash };
         self.state.chain_head = staged.facts.write(&entry, at.index, batch);
-        let bucket = schema::outcome_bucket(at.time_ms);
+        let bucket = schema::outcome_bucket(at.time_ms + self.returns.total_ms());
         if !staged.outcomes.is_empty() && !self.state.outcome_buckets.iter().any(|(known, _)| *known == bucket) {
             self.state.outcome_buckets.push((bucket, 0));
             self.state.outcome_buckets.sort_unstable();

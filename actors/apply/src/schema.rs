@@ -9,6 +9,7 @@ use agora_domain::{
     document::{Due, ListKey},
     fact::{Fact, FactRow, FactSource},
     id::AccountId,
+    time_returns::TimeReturns,
 };
 use agora_storage::{Keyspace, Result, batch::VALUE_BYTES_MAX, codec, key, rows::Rows};
 use serde::{Deserialize, Serialize};
@@ -67,6 +68,8 @@ pub const AUDIT: u8 = 11;
 pub const REDACTED: u8 = 12;
 /// The catalogue of the feed's archive and what is kept of its entries, see [`crate::archive`].
 pub const ARCHIVE: u8 = 13;
+/// The key of the only row with the [`TimeReturns`], from feature level 10.
+pub const RETURNS: [u8; 1] = [14];
 /// Number of log entries in a period. The ledger at an earlier index is calculated from the postings
 /// of one period and the sums of all later ones.
 pub const PERIOD_ENTRIES: u64 = 16_384;
@@ -192,7 +195,16 @@ pub fn entity(kind: Kind, id: u128) -> [u8; 17] {
     key::entity(kind as u8, id)
 }
 
-/// Returns the bucket of idempotency outcomes for a log time.
+/// Reads the returns of log time with the `get` of some rows.
+///
+/// # Errors
+/// Storage errors.
+pub fn load_returns(get: impl FnOnce(Keyspace, &[u8]) -> Result<Option<Vec<u8>>>) -> Result<TimeReturns> {
+    get(Keyspace::Index, &RETURNS)?.map_or_else(|| Ok(TimeReturns::default()), |row| decode(&row))
+}
+
+/// Returns the bucket of idempotency outcomes for a log time plus [`TimeReturns::total_ms`]. Without
+/// that sum, the buckets after a return would be the first to be deleted.
 pub fn outcome_bucket(time_ms: i64) -> u32 {
     u32::try_from(time_ms.max(0) / OUTCOME_BUCKET_MS).unwrap_or(u32::MAX)
 }

@@ -99,10 +99,11 @@ fn begins_entry(row: &Row) -> bool {
 fn next_segment(view: &dyn RowView, after: u64, limits: TrimLimits) -> Result<Vec<Row>> {
     let (from, to) = (key::feed(after + 1, 0), key::feed(limits.index, u32::MAX));
     let (mut rows, mut bytes, mut first_ms) = (Vec::new(), 0, None);
+    let returns = schema::load_returns(|keyspace, key| view.get(keyspace, key))?;
     for row in view.scan(Keyspace::Feed, Bound::Included(&from), Bound::Included(&to), false) {
         let row = row?;
         if begins_entry(&row) {
-            let time_ms = schema::decode::<EntryFact>(&row.1)?.time_ms;
+            let time_ms = returns.entry_ms(index_of(&row)?, schema::decode::<EntryFact>(&row.1)?.time_ms);
             if time_ms > limits.time_ms {
                 break;
             }

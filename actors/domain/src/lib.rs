@@ -68,6 +68,7 @@ pub mod sku;
 pub mod stock;
 pub mod time;
 pub mod time_leaps;
+pub mod time_returns;
 pub mod transaction;
 pub mod typed;
 pub mod webhooks;

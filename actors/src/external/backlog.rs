@@ -4,11 +4,14 @@
 //! compacts it. A busy lane has hundreds of thousands of them, before and after the present. So a
 //! scan begins where the last one ended and never looks into the future. Rows that remain behind
 //! this cursor are remembered.
+//!
+//! Only after a return of log time is the future scanned, once in each reign: the calls of postdated
+//! documents would wait for as long as the clock was wrong.
 
 use std::{collections::BTreeSet, ops::Bound, time::Duration};
 
 use agora_apply::schema;
-use agora_domain::{Uid, document::Due};
+use agora_domain::{Document, Kind, Uid, document::Due};
 use agora_storage::{Error, Keyspace, Result, rows::RowView};
 
 use crate::due_rows::DueRow;
@@ -32,11 +35,13 @@ pub(super) struct CallBacklog {
     postponed: BTreeSet<(Duration, DueRow)>,
     /// The time of the next scan for rows that did not fit into `postponed`, and the first of them.
     overflow: Option<(Duration, DueRow)>,
+    /// The first row that was not checked for a postdated document; `None` after the last.
+    postdated: Option<DueRow>,
 }
 
 impl CallBacklog {
     pub(super) fn new(lane: u16) -> Self {
-        Self { lane, cursor: (0, 0), postponed: BTreeSet::new(), overflow: None }
+        Self { lane, cursor: (0, 0), postponed: BTreeSet::new(), overflow: None, postdated: Some((0, 0)) }
     }
 
     /// Makes the next scan find a row that was added with this due time.
@@ -63,36 +68,60 @@ impl CallBacklog {
     /// fail cannot keep others from probing the service. They may have been removed since.
     pub(super) fn take(&mut self, view: &dyn RowView, limit: usize, now_ms: i64, now: Duration) -> Result<Vec<DueRow>> {
         let to_ms = now_ms.min(self.cursor.0 + ((now_ms - self.cursor.0) / SCAN_PARTS).max(SCAN_MS_MIN));
-        let mut rows = self.scan(view, limit, to_ms)?;
+        let mut rows = self.scan(view, self.cursor, limit, to_ms)?;
         self.cursor = match rows.last() {
             Some((at_ms, id)) if rows.len() == limit => (*at_ms, id.saturating_add(1)),
             _ if to_ms < now_ms => (to_ms + 1, 0),
-            _ => self.overflow.take_if(|(until, _)| *until <= now).map_or((now_ms + 1, 0), |(_, first)| first),
+            _ => {
+                let overflow = self.overflow.take_if(|(until, _)| *until <= now);
+                overflow.iter().map(|(_, first)| *first).fold((now_ms + 1, 0), DueRow::min)
+            }
         };
+        if to_ms == now_ms && rows.len() < limit {
+            rows.extend(self.take_postdated(view, limit - rows.len(), now_ms)?);
+        }
         while to_ms == now_ms && rows.len() < limit && self.postponed.first().is_some_and(|(until, _)| *until <= now) {
             rows.extend(self.postponed.pop_first().map(|(_, row)| row));
         }
         Ok(rows)
     }
 
+    fn take_postdated(&mut self, view: &dyn RowView, limit: usize, now_ms: i64) -> Result<Vec<DueRow>> {
+        let Some(first) = self.postdated else { return Ok(Vec::new()) };
+        let returns = schema::load_returns(|keyspace, key| view.get(keyspace, key))?;
+        let may_have_any = returns.0.iter().any(|one| now_ms < one.from_ms);
+        let last_ms = if may_have_any { i64::MAX - 1 } else { now_ms };
+        let scanned = self.scan(view, first.max((now_ms + 1, 0)), limit, last_ms)?;
+
+        let mut rows = Vec::new();
+        for &(at_ms, id) in &scanned {
+            let Some(row) = view.get(Keyspace::Entity, &schema::entity(Kind::Document, id))? else { continue };
+            if returns.is_postdated(&schema::decode_entity::<Document>(&row)?.0) {
+                rows.push((at_ms, id));
+            }
+        }
+        self.postdated = scanned.get(limit - 1).map(|(at_ms, id)| (*at_ms, id.saturating_add(1)));
+        Ok(rows)
+    }
+
     /// Whether a further scan may find rows that are due.
     pub(super) fn is_behind(&self, now_ms: i64) -> bool {
-        self.cursor.0 <= now_ms
+        self.cursor.0 <= now_ms || self.postdated.is_some()
     }
 
     /// Returns the approximate number of waiting calls, and the age of the oldest in milliseconds.
     pub(super) fn measure(&self, view: &dyn RowView, now_ms: i64) -> Result<(usize, u64)> {
-        let mut rows = self.scan(view, COUNTED_MAX, now_ms)?;
+        let mut rows = self.scan(view, self.cursor, COUNTED_MAX, now_ms)?;
         rows.extend(self.postponed.iter().map(|(_, row)| row));
         Ok((rows.len(), rows.iter().min().map_or(0, |(at_ms, _)| now_ms.abs_diff(*at_ms))))
     }
 
-    fn scan(&self, view: &dyn RowView, limit: usize, to_ms: i64) -> Result<Vec<DueRow>> {
-        if !self.is_behind(to_ms) {
+    fn scan(&self, view: &dyn RowView, first: DueRow, limit: usize, to_ms: i64) -> Result<Vec<DueRow>> {
+        if first.0 > to_ms {
             return Ok(Vec::new());
         }
         let key = |(at_ms, id)| schema::due(Due { lane: self.lane, at_ms }, Uid(id));
-        let (from, to) = (key(self.cursor), key((to_ms + 1, 0)));
+        let (from, to) = (key(first), key((to_ms + 1, 0)));
         view.scan(Keyspace::Index, Bound::Included(&*from), Bound::Excluded(&*to), false)
             .take(limit)
             .map(|row| schema::parse_timer(&row?.0).ok_or_else(|| Error::corrupt("a due row without a time")))
@@ -102,6 +131,7 @@ impl CallBacklog {
 
 #[cfg(test)]
 mod tests {
+    use agora_domain::time_returns::{TimeReturn, TimeReturns};
     use agora_storage::{Batch, MemRows, rows::Rows};
 
     use super::*;
@@ -140,6 +170,41 @@ mod tests {
         }
         assert_eq!(scans.concat(), all);
         assert!(scans.len() < 300 && scans.iter().all(|rows| rows.len() <= 1));
+    }
+
+    /// dbader/schedule#323: no job ran until the clock had reached its wrong time again.
+    #[test]
+    fn the_calls_of_postdated_documents_are_due_at_once_and_other_future_ones_wait() {
+        let (rows, mut batch) = (MemRows::new(), Batch::new(1));
+        let returns = TimeReturns(vec![TimeReturn { index: 50, reign: 5, from_ms: 900, to_ms: 300 }]);
+        batch.insert(Keyspace::Index, schema::RETURNS, schema::encode(&returns));
+        // Planned before the wrong time, after the return, and twice in between.
+        for (id, index, updated_ms, at_ms) in
+            [(1, 10, 100, 500), (2, 60, 310, 850), (3, 40, 800, 810), (4, 41, 900, 2_000)]
+        {
+            let due = Due { lane: LANE, at_ms };
+            let (body, keys) = ("{}".into(), Vec::new());
+            let document = Document {
+                kind: 1,
+                id: Uid(id),
+                body,
+                keys,
+                due: Some(due),
+                version: 1,
+                index,
+                created_ms: 0,
+                updated_ms,
+            };
+            batch.insert(Keyspace::Entity, schema::entity(Kind::Document, id), schema::encode(&document));
+            batch.insert(Keyspace::Index, &*schema::due(due, Uid(id)), []);
+        }
+        rows.commit(batch).unwrap();
+
+        let (mut backlog, mut taken) = (CallBacklog::new(LANE), Vec::new());
+        while backlog.is_behind(320) {
+            taken.extend(backlog.take(&*rows.view().unwrap(), 1, 320, NOW).unwrap());
+        }
+        assert_eq!(taken, [(810, 3), (2_000, 4)]);
     }
 
     #[test]

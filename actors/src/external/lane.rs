@@ -45,6 +45,9 @@ pub struct LaneStatus {
     /// Whether the service refuses all calls. It is not sent, so only the leader itself has it.
     #[serde(skip)]
     pub refuses_all: bool,
+    /// Calls that have become dead letters since the node started. It is not sent either.
+    #[serde(skip)]
+    pub given_up: u64,
 }
 
 impl LaneStatus {
@@ -75,6 +78,7 @@ pub(super) struct LaneState {
     pub(super) in_flight: BTreeSet<u128>,
     /// Number of those in flight whose result waits for its commit.
     pub(super) uncommitted: usize,
+    pub(super) given_up: u64,
     succeeded: u64,
     failed: u64,
     last_error: Option<String>,
@@ -156,6 +160,7 @@ impl CallLane {
             failed: state.failed,
             last_error: state.last_error.clone(),
             refuses_all: state.refusals.is_outage(now),
+            given_up: state.given_up,
         })
     }
 }

@@ -9,6 +9,7 @@ use std::{
 use agora_apply::{TransactionResult, schema};
 use agora_domain::{
     Command, Document, Uid,
+    calls::DEAD_LETTERS,
     document::Due,
     people::{Actor, Requester},
 };
@@ -155,13 +156,24 @@ impl LaneWorker {
         if commit == ResultCommit::Busy {
             return Ok(Some(BUSY_PAUSE));
         }
-        let refuses_all = self.lane.state.lock().refusals.is_outage(self.leader.node.now());
-        Ok(self.due_document(row)?.map(|_| if refuses_all { REFUSED_PAUSE } else { UNCHANGED_PAUSE }))
+
+        let Some(after) = self.document(row)? else { return Ok(None) };
+        let mut state = self.lane.state.lock();
+        state.given_up += u64::from(after.keys.contains(&DEAD_LETTERS) && !document.keys.contains(&DEAD_LETTERS));
+        let refuses_all = state.refusals.is_outage(self.leader.node.now());
+        Ok(self.is_due(&after, row).then_some(if refuses_all { REFUSED_PAUSE } else { UNCHANGED_PAUSE }))
     }
 
-    fn due_document(&self, (at_ms, id): DueRow) -> Result<Option<Document>> {
-        let document = schema::load::<Document>(self.leader.node.raft.rows().as_ref(), id)?;
-        Ok(document.filter(|document| document.due == Some(Due { lane: self.lane.config.number, at_ms })))
+    fn document(&self, (_, id): DueRow) -> Result<Option<Document>> {
+        schema::load(self.leader.node.raft.rows().as_ref(), id)
+    }
+
+    fn is_due(&self, document: &Document, (at_ms, _): DueRow) -> bool {
+        document.due == Some(Due { lane: self.lane.config.number, at_ms })
+    }
+
+    fn due_document(&self, row: DueRow) -> Result<Option<Document>> {
+        Ok(self.document(row)?.filter(|document| self.is_due(document, row)))
     }
 
     /// Returns the command that records the result of a call. A known outage causes no writes.

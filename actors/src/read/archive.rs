@@ -162,17 +162,18 @@ impl ReadView {
     /// time is archived.
     pub(crate) fn indexes_around(&self, time_ms: i64) -> Result<(u64, u64)> {
         let archive = self.archive()?;
-        if archive.last == 0 || time_ms >= archive.last_ms {
+        let returns = self.time_returns()?;
+        if archive.last == 0 || time_ms >= returns.entry_ms(archive.last, archive.last_ms) {
             return Ok((archive.last, self.index()));
         }
-        if time_ms < archive.first_ms {
+        if time_ms < returns.entry_ms(archive.first, archive.first_ms) {
             return Ok((archive.first - 1, archive.first - 1));
         }
         let (mut low, mut high, mut last) = (0, archive.last, archive.last);
         while low < high
             && let Some(segment) = self.segment_after(low.midpoint(high))?
         {
-            if segment.last_ms <= time_ms {
+            if returns.entry_ms(segment.last, segment.last_ms) <= time_ms {
                 low = segment.last;
             } else {
                 (high, last) = (low.midpoint(high), segment.last);

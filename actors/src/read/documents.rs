@@ -23,7 +23,7 @@ use agora_storage::{Error, Result};
 use super::{PAGE_MAX, ReadView, RowPage};
 use crate::{
     credentials,
-    document_lists::{documents_between, documents_in, sorted_documents_in},
+    document_lists::{documents_between, documents_in},
     ids::claim_id,
 };
 
@@ -140,7 +140,7 @@ impl ReadView {
     /// # Errors
     /// Those of [`Self::content`].
     pub fn accepts(&self, credential: Credential) -> Result<bool> {
-        credentials::is_valid(credential, &|id| self.entity(Kind::Document, id.0))
+        credentials::is_valid(credential, &|keyspace, key| self.view.get(keyspace, key))
     }
 
     /// Returns the id and the content of the newest document in a list.
@@ -277,7 +277,9 @@ impl ReadView {
         after: Option<Uid>,
         newest_first: bool,
     ) -> impl Iterator<Item = Result<Uid>> + '_ {
-        sorted_documents_in(self.view.as_ref(), list, after, newest_first)
+        let newest = newest_first.then(|| self.ids_by_age(list, after, true));
+        let oldest = (!newest_first).then(|| documents_in(self.view.as_ref(), list, after));
+        newest.into_iter().flatten().chain(oldest.into_iter().flatten())
     }
 
     /// Returns the ids of the documents in a list from the key `from` up to, but without, `to`. The

@@ -188,9 +188,12 @@ impl ReadView {
         Ok((self.first_index_at(created_ms)?, listed.map_or(last_index, |(index, _)| index)))
     }
 
-    /// Returns a log index before which all entries are older than `time_ms`.
-    fn first_index_at(&self, time_ms: i64) -> Result<u64> {
-        Ok(self.index_at(time_ms - 1)? + 1)
+    /// Returns a log index before which an object with this time of creation has no event.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn first_index_at(&self, created_ms: i64) -> Result<u64> {
+        Ok(self.index_at(self.time_returns()?.earliest_ms(created_ms) - 1)? + 1)
     }
 }
 

@@ -12,7 +12,6 @@ use agora_apply::{
 };
 use agora_domain::{
     Currency, Kind, Order,
-    fact::EntryFact,
     id::PrefixedId,
     ledger::{LedgerAccount, LedgerRow},
     payments::{Payment, Refund},
@@ -117,7 +116,8 @@ impl ReadView {
         row.map(|row| Ok(place(&row?.0[1..])?.0)).transpose()
     }
 
-    /// Returns the last log index before which no event is later than a log time.
+    /// Returns the last log index before which no event is later than a log time. Postdated events
+    /// count at the time of their return.
     ///
     /// # Errors
     /// Storage errors.
@@ -125,7 +125,7 @@ impl ReadView {
         let (mut low, mut high) = self.indexes_around(time_ms)?;
         while low < high {
             let middle = low.midpoint(high + 1);
-            let is_earlier = self.time_at(middle)?.is_none_or(|entry_ms| entry_ms <= time_ms);
+            let is_earlier = self.counted_time_at(middle)?.is_none_or(|entry_ms| entry_ms <= time_ms);
             (low, high) = if is_earlier { (middle, high) } else { (low, middle - 1) };
         }
         Ok(low)
@@ -136,15 +136,30 @@ impl ReadView {
     /// # Errors
     /// Storage errors.
     pub fn time_at(&self, index: u64) -> Result<Option<i64>> {
+        Ok(self.last_entry_up_to(index)?.map(|(_, time_ms)| time_ms))
+    }
+
+    /// Like [`Self::time_at`], but a postdated entry has the time of its return.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn counted_time_at(&self, index: u64) -> Result<Option<i64>> {
+        let returns = self.time_returns()?;
+        Ok(self.last_entry_up_to(index)?.map(|(index, time_ms)| returns.entry_ms(index, time_ms)))
+    }
+
+    /// Returns an index and its log time.
+    pub(super) fn last_entry_up_to(&self, index: u64) -> Result<Option<(u64, i64)>> {
         let archive = self.archive()?;
         if archive.last > 0 && index == archive.first {
-            return Ok(Some(archive.first_ms));
+            return Ok(Some((index, archive.first_ms)));
         }
         let is_recent = archive.last > 0 && index >= archive.last;
         let (from, until) = (key::feed(if is_recent { archive.last + 1 } else { 0 }, 0), key::feed(index, 0));
         let row = self.view.scan(Keyspace::Feed, Bound::Included(&from), Bound::Included(&until), true).next();
-        let entry: Option<EntryFact> = row.map(|row| self.entry_fact(place(&row?.0)?.0)).transpose()?;
-        Ok(entry.map(|entry| entry.time_ms).or(is_recent.then_some(archive.last_ms)))
+        let Some(row) = row else { return Ok(is_recent.then_some((archive.last, archive.last_ms))) };
+        let (found, _) = place(&row?.0)?;
+        Ok(Some((found, self.entry_fact(found)?.time_ms)))
     }
 
     /// Returns the index rows from `last` back to `first`.

@@ -1,15 +1,17 @@
 //! The short numbers of orders, and the order that has one.
 //!
 //! The ids of orders with a serial sort like their counts, and after all others (see
-//! `order_counter.rs`). So the rows of orders are their own index.
+//! `order_counter.rs`). So the rows of orders are their own index. After a return of log time, that
+//! holds within each run of ids.
 
-use std::ops::Bound;
+use std::ops::{Bound, RangeInclusive};
 
 use agora_apply::schema;
 use agora_domain::{
     Kind, OrderId, Uid,
     document::DocumentBody,
     shop::{FIRST_ORDER_NUMBER, OrderNumbering},
+    time_returns::IdRun,
 };
 use agora_storage::{Error, Keyspace, Result};
 
@@ -40,19 +42,36 @@ impl ReadView {
     /// # Errors
     /// Storage errors.
     pub fn next_order_count(&self) -> Result<u64> {
-        let last = self.order_up_to(u128::MAX)?;
+        let last = self.last_order()?;
         let next = last.and_then(OrderId::serial).map_or(FIRST_ORDER_NUMBER, |serial| serial.count + 1);
         let lost_s = agora_raft::lost_seconds(last.map_or(0, |last| last.0.reign()), self.state.reign);
         Ok(next + lost_s * LOST_ORDERS_PER_SECOND)
     }
 
-    /// Returns the order with the highest id up to `last`.
-    pub(crate) fn order_up_to(&self, last: u128) -> Result<Option<OrderId>> {
-        let (from, to) = (schema::entity(Kind::Order, 0), schema::entity(Kind::Order, last));
-        let row = self.view.scan(Keyspace::Entity, Bound::Included(&from), Bound::Included(&to), true).next();
-        let Some((key, _)) = row.transpose()? else { return Ok(None) };
-        let id = schema::tail_id(&key).ok_or_else(|| Error::corrupt("an order's row without an id"))?;
-        Ok(Some(OrderId(Uid(id))))
+    /// Returns the order with the highest count.
+    pub(crate) fn last_order(&self) -> Result<Option<OrderId>> {
+        let mut lasts = Vec::new();
+        for run in self.time_returns()?.runs().iter().rev() {
+            let last = self.highest_order(run, run.ids.start().0..=run.ids.end().0)?;
+            lasts.extend(last);
+            // Two returns can postdate orders in turn, so only other runs are newer than all before them.
+            if last.is_some() && run.postdated_by.is_none() {
+                break;
+            }
+        }
+        Ok(lasts.into_iter().max_by_key(|order| order.serial().map(|serial| serial.count)))
+    }
+
+    fn highest_order(&self, run: &IdRun, ids: RangeInclusive<u128>) -> Result<Option<OrderId>> {
+        let returns = self.time_returns()?;
+        let [from, to] = [ids.start(), ids.end()].map(|id| schema::entity(Kind::Order, *id));
+        for row in self.view.scan(Keyspace::Entity, Bound::Included(&from), Bound::Included(&to), true) {
+            let id = schema::tail_id(&row?.0).map(Uid).ok_or_else(|| Error::corrupt("an order's row without an id"))?;
+            if returns.is_in(run, id) {
+                return Ok(Some(OrderId(id)));
+            }
+        }
+        Ok(None)
     }
 
     /// Returns the orders whose short number a typed text can be, with or without a prefix.
@@ -64,11 +83,20 @@ impl ReadView {
         counts.into_iter().filter_map(|count| self.order_counted(count).transpose()).collect()
     }
 
-    /// A binary search over the ids, so it reads at most 129 rows.
     fn order_counted(&self, count: u64) -> Result<Option<OrderId>> {
-        let (mut low, mut high, mut probe) = (0_u128, u128::MAX, u128::MAX);
+        let mut runs = self.time_returns()?.runs();
+        // The range of postdated ids can contain very many new ones.
+        runs.sort_by_key(|run| run.postdated_by.is_some());
+        runs.iter().find_map(|run| self.order_counted_in(run, count).transpose()).transpose()
+    }
+
+    /// A binary search over the ids, so it reads at most 129 orders of the run, and each other one once.
+    fn order_counted_in(&self, run: &IdRun, count: u64) -> Result<Option<OrderId>> {
+        let mut low = run.ids.start().0;
+        let mut high = run.ids.end().0;
+        let mut probe = high;
         loop {
-            let found = self.order_up_to(probe)?;
+            let found = self.highest_order(run, low..=probe)?;
             match found.zip(found.and_then(OrderId::serial)) {
                 Some((order, serial)) if serial.count == count => return Ok(Some(order)),
                 Some((order, serial)) if serial.count > count => high = order.0.0 - 1,

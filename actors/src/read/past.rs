@@ -54,7 +54,9 @@ pub struct PastStock {
 pub struct ShopPast<'a> {
     rows: &'a ReadView,
     index: u64,
-    /// Log time of the last entry with events up to `index`.
+    /// The last entry with events up to `index`.
+    last_index: u64,
+    /// Its log time.
     time_ms: i64,
     /// Whether the audit trail lists all later changes.
     is_audited: bool,
@@ -76,16 +78,17 @@ impl ReadView {
             return Err(PastError::NotRecorded { oldest_index: gap.end() + 1 });
         }
         let mut events = self.feed(index, 1)?;
+        let (last_index, time_ms) = self.last_entry_up_to(index)?.unwrap_or((0, i64::MIN));
         let mut past = ShopPast {
             rows: self,
             index,
-            time_ms: self.time_at(index)?.unwrap_or(i64::MIN),
+            last_index,
+            time_ms,
             is_audited: events.first().is_none_or(|next| next.fact.origin.is_some()),
             created_later: BTreeSet::new(),
             changed_later: BTreeSet::new(),
             work_left: WORK_MAX,
         };
-        let time_ms = past.time_ms;
         while let Some(last) = events.last().filter(|_| events[0].time_ms == time_ms).map(|last| last.index) {
             past.spend(events.len() * EVENT_WORK)?;
             for item in events.iter().filter(|item| item.time_ms == time_ms) {
@@ -118,11 +121,12 @@ impl<'a> ShopPast<'a> {
     /// # Errors
     /// All of [`PastError`].
     pub fn terms(&mut self, sku: &Sku) -> Result<Option<Sku>, PastError> {
-        if !self.had(sku.id.0, sku.created_ms) {
+        if !self.had(sku.id.0, sku.created_ms)? {
             return Ok(None);
         }
         let mut then = sku.clone();
-        if sku.updated_ms <= self.time_ms && !self.changed_later.contains(&sku.id) {
+        let is_time_clear = !self.rows.time_returns()?.repeats(sku.updated_ms);
+        if is_time_clear && sku.updated_ms <= self.time_ms && !self.changed_later.contains(&sku.id) {
             return Ok(Some(then));
         }
         let (rows, list) = (self.rows, AuditList::Object(sku.id.0));
@@ -135,6 +139,9 @@ impl<'a> ShopPast<'a> {
                 (then.terms, then.version) = (terms, then.version.saturating_sub(1));
                 next_change = Some(listed_place(&row_key)?.0);
             }
+        }
+        if next_change.is_none() && !is_time_clear {
+            return Ok(Some(then));
         }
         // Terms that were never changed before are also right for a time without lists.
         if next_change.is_none() || !(self.is_audited || then.version == 1) {
@@ -159,7 +166,7 @@ impl<'a> ShopPast<'a> {
     /// # Errors
     /// Storage errors.
     pub fn totals(&self, sku: &Sku) -> Result<Option<(u64, u64)>, Error> {
-        if !self.had(sku.id.0, sku.created_ms) {
+        if !self.had(sku.id.0, sku.created_ms)? {
             return Ok(None);
         }
         if sku.index <= self.index {
@@ -226,7 +233,7 @@ impl<'a> ShopPast<'a> {
         if document.index <= self.index {
             return Ok(Some(document));
         }
-        if !self.had(document.id, document.created_ms) {
+        if !self.had(document.id, document.created_ms)? {
             return Ok(None);
         }
         let (rows, id, list) = (self.rows, document.id, AuditList::Object(document.id));
@@ -237,7 +244,7 @@ impl<'a> ShopPast<'a> {
             _ => document.index,
         };
         // If an earlier release has written it since, a limited part of the feed is searched.
-        let first_index = if written <= self.index { written } else { rows.index_at(document.created_ms - 1)? + 1 };
+        let first_index = if written <= self.index { written } else { rows.first_index_at(document.created_ms)? };
         let matches = |fact: &Fact| matches!(&fact.change, Change::Document(changed, _) if *changed == id);
         let until = (written.min(self.index), u32::MAX);
         let found =
@@ -249,8 +256,17 @@ impl<'a> ShopPast<'a> {
         Ok(Some(Document { body, keys, due: *due, version: *version, index, updated_ms, ..document }))
     }
 
-    fn had(&self, id: Uid, created_ms: i64) -> bool {
-        created_ms <= self.time_ms && !self.created_later.contains(&id)
+    fn had(&self, id: Uid, created_ms: i64) -> Result<bool, Error> {
+        let is_older = created_ms <= self.time_ms && !self.created_later.contains(&id);
+        let returns = self.rows.time_returns()?;
+        if !returns.repeats(created_ms) {
+            return Ok(is_older);
+        }
+
+        // An id that is a hash has no epoch.
+        let is_listed = self.rows.end_of(AuditList::Object(id), 0, (self.index, u32::MAX), false)?.is_some();
+        let order = returns.compare(id, self.last_index);
+        Ok(is_listed || order.is_lt() || order.is_eq() && is_older)
     }
 
     fn note_later(&mut self, fact: &Fact) {

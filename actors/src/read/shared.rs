@@ -16,7 +16,7 @@ impl ReadView {
     /// Returns another view of the same rows.
     pub fn share(self: &Arc<Self>) -> Self {
         let view = TieredView::new(Box::new(SharedRowView(Arc::clone(self))), self.view.store.clone());
-        Self { view, state: self.state.clone(), kept: Default::default(), ..**self }
+        Self { view, state: self.state.clone(), kept: Default::default(), returns: self.returns.clone(), ..**self }
     }
 }
 

@@ -17,7 +17,7 @@ pub(crate) const GAP_LEVEL: u32 = 10;
 /// Maximum time for which an epoch waits for a witness before it begins with a held time, in milliseconds.
 const WITNESS_WAIT_MS: i64 = 5_000;
 /// Change of the clocks after which earlier evidence no longer counts, in milliseconds.
-const JUMP_MS_MIN: i64 = 60_000;
+pub(super) const JUMP_MS_MIN: i64 = 60_000;
 /// Maximum error of a witness, in milliseconds: it reports whole seconds, and its response takes time.
 const WITNESS_ERROR_MS: i64 = 5_000;
 /// Value of an origin that is not known.
@@ -30,6 +30,8 @@ pub struct ClockGap {
     pub log_ms: i64,
     /// The time of the voters' clocks.
     pub clock_ms: i64,
+    /// The time of a witness that contradicts them.
+    pub witness_ms: Option<i64>,
     /// Time since this node has found the gap.
     pub lasted_ms: i64,
 }
@@ -38,13 +40,18 @@ impl ClockGap {
     pub fn is_clock_ahead(&self) -> bool {
         self.clock_ms > self.log_ms
     }
+
+    /// Returns the time to which log time can return, if it is far ahead of that.
+    pub fn return_ms(&self) -> Option<i64> {
+        Some(self.witness_ms.unwrap_or(self.clock_ms)).filter(|right_ms| self.log_ms - right_ms > GAP_MS_MIN)
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum GapState {
     /// Nothing shows which time is right.
     Held,
-    /// Log time is wrong. It leaps forward with the next epoch, or runs at half speed.
+    /// Log time is wrong. It leaps forward with the next epoch, or runs at half speed until it returns.
     Closing,
     /// As [`Self::Closing`], and an operator has accepted that work continues by log time meanwhile.
     Accepted,
@@ -96,20 +103,25 @@ enum GapFinding {
 pub(super) struct GapKeeper {
     open: Option<OpenGap>,
     log_origin_ms: i64,
+    /// As of the last comparison. A gap stays the same one while this changes only a little.
+    clock_origin_ms: i64,
 }
 
 impl GapKeeper {
-    /// Compares log time with the clocks, and returns the time towards which it is steered.
-    pub(super) fn target(&mut self, now_ms: i64, log_ms: i64, clocks: Span) -> Span {
+    /// Compares log time with the clocks, and returns the time towards which it is steered. Trusted
+    /// clocks need no evidence, so they leave a gap only if they are behind.
+    pub(super) fn target(&mut self, now_ms: i64, log_ms: i64, clocks: Span, are_trusted: bool) -> Span {
         self.log_origin_ms = log_ms - now_ms;
         let clock_origin_ms = self.log_origin_ms.clamp(clocks.earliest_ms, clocks.latest_ms);
-        if !contradict(clock_origin_ms, self.log_origin_ms) {
+        self.clock_origin_ms = clock_origin_ms;
+        if !contradict(clock_origin_ms, self.log_origin_ms) || are_trusted && clock_origin_ms > self.log_origin_ms {
             self.open = None;
             return clocks;
         }
 
         self.open.take_if(|open| (open.clock_origin_ms - clock_origin_ms).abs() >= JUMP_MS_MIN);
-        let open = self.open.get_or_insert(OpenGap { clock_origin_ms, since_ms: now_ms, finding: GapFinding::Pending });
+        let finding = if are_trusted { GapFinding::Confirmation } else { GapFinding::Pending };
+        let open = self.open.get_or_insert(OpenGap { clock_origin_ms, since_ms: now_ms, finding });
         match open.finding {
             GapFinding::Pending | GapFinding::Nothing => Span { earliest_ms: i64::MIN, latest_ms: i64::MAX },
             GapFinding::Clocks | GapFinding::Confirmation => clocks,
@@ -144,7 +156,8 @@ impl GapKeeper {
         Some(ClockGap {
             state,
             log_ms: self.log_origin_ms + now_ms,
-            clock_ms: open.clock_origin_ms + now_ms,
+            clock_ms: self.clock_origin_ms + now_ms,
+            witness_ms: self.witness_origin_ms().map(|origin_ms| origin_ms + now_ms),
             lasted_ms: now_ms - open.since_ms,
         })
     }

@@ -3,6 +3,7 @@
 mod time;
 
 use std::collections::{BTreeMap, VecDeque};
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -132,6 +133,8 @@ struct GateState<O> {
     /// Log time as it advances between entries.
     log_time: LogTime,
     gap: GapKeeper,
+    /// Whether the next fence sets log time back.
+    wants_return: bool,
     /// Whether log time differs too much from this node's wall clock, which has been logged.
     differs: bool,
     level: Level,
@@ -195,6 +198,7 @@ impl<O: Send + 'static> ReignGate<O> {
                 last_time_ms: 0,
                 log_time: LogTime::default(),
                 gap: GapKeeper::default(),
+                wants_return: false,
                 differs: false,
                 level,
                 draining: false,
@@ -308,6 +312,7 @@ impl<O: Send + 'static> ReignGate<O> {
         self.end_reign_locked(&mut state, "the term is over");
         state.leading = term;
         state.fence = None;
+        state.wants_return = false;
         // Entries still in flight belong to an earlier leadership and no longer count.
         state.on_their_way = 0;
         for flight in state.flights.values_mut() {
@@ -396,11 +401,6 @@ impl<O: Send + 'static> ReignGate<O> {
         state.on_their_way == 0 && state.pace.wait(state.queue.len(), self.clock.monotonic()).is_none()
     }
 
-    fn has_no_work(&self) -> bool {
-        let state = self.state.lock();
-        state.reign.is_some() && state.queue.is_empty() && state.on_their_way == 0
-    }
-
     /// Returns the time after which the pump checks for work without being notified.
     fn pump_pause(&self) -> Duration {
         let state = self.state.lock();
@@ -464,12 +464,16 @@ impl<O: Send + 'static> ReignGate<O> {
         let may = self.pulse.quorum_fresh() && self.pulse.clock_leads() && self.pulse.diverged().is_none();
         // Without the clocks of a majority, the reign might begin in the past: at the time of the
         // last entry.
-        let is_known = state.log_time.has_target() && state.level.is_known(term) && !self.awaits_witness(state);
+        let is_known = state.log_time.has_target() && state.level.is_known(term) && !self.awaits_time(state, term);
         if state.fence.is_some() || state.draining || !may || !is_known {
             return None;
         }
         state.log_time.catch_up(self.clock.monotonic());
-        let closed = self.close(state, EntryKind::Fence, 0, term, Vec::new(), Vec::new());
+        let return_ms = self.take_return(state);
+        let kind = if return_ms.is_some() { EntryKind::Return } else { EntryKind::Fence };
+        let mut closed = self.close(state, kind, 0, term, Vec::new(), Vec::new());
+        // The gate keeps its own time until the return is applied, because it may never be.
+        closed.header.log_time_ms = return_ms.unwrap_or(closed.header.log_time_ms);
         state.fence = Some(closed.sequence);
         Some(closed)
     }
@@ -530,14 +534,11 @@ impl<O: Send + 'static> ReignGate<O> {
                 }
             }
             // On a leader, a fence may become possible without a notification.
-            let idle = self.state.lock().leading.is_none();
-            if idle {
-                self.work.notified().await;
-            } else if self.pulse.activity.is_idle() && self.has_no_work() {
-                let pause = std::pin::pin!(self.pulse.activity.pause(PUMP_INTERVAL));
-                select(pause, std::pin::pin!(self.work.notified())).await;
+            let leads = self.state.lock().leading.is_some();
+            if leads {
+                select(pin!(self.work.notified()), pin!(self.pulse.activity.pause(self.pump_pause()))).await;
             } else {
-                let _ = tokio::time::timeout(self.pump_pause(), self.work.notified()).await;
+                self.work.notified().await;
             }
             if self.state.lock().stopped {
                 return;
@@ -561,7 +562,7 @@ impl<O: Send + 'static> ReignGate<O> {
         if state.fence == Some(sequence) {
             state.fence = None;
         }
-        if kind != EntryKind::Fence {
+        if !kind.begins_reign() {
             let reason = if definite { "the engine refused an entry" } else { "the engine dropped an entry" };
             tracing::debug!(%error, "consensus engine did not accept an entry");
             self.end_reign_locked(state, reason);
@@ -584,7 +585,9 @@ impl<O: Send + 'static> OnApplied<O> for ReignGate<O> {
             return;
         };
         let own = if header.node == self.settings.node { state.flights.remove(&header.sequence) } else { None };
-        if own.is_none() || state.leading.is_none() {
+        if header.kind == EntryKind::Return {
+            self.set_time(state, header.log_time_ms);
+        } else if own.is_none() || state.leading.is_none() {
             self.pass_time(state, header.log_time_ms);
         }
         if let Some(mut flight) = own {
@@ -610,7 +613,7 @@ impl<O: Send + 'static> OnApplied<O> for ReignGate<O> {
                 self.answer_lost(Lost::Unknown, flight.waiters);
             }
         }
-        if header.kind == EntryKind::Fence {
+        if header.kind.begins_reign() {
             self.on_fence(state, at, &header, applied.reign);
         }
         if applied.ends_reign {
@@ -627,7 +630,8 @@ impl<O: Send + 'static> OnApplied<O> for ReignGate<O> {
     fn on_reset(&self, log_time_ms: i64, feature_level: u32) {
         let mut state = self.state.lock();
         state.level.on_reset(feature_level);
-        self.pass_time(&mut state, log_time_ms);
+        // A snapshot can contain a return.
+        self.set_time(&mut state, log_time_ms);
     }
 
     fn on_installed(&self) {

@@ -103,6 +103,12 @@ impl<O: Send + 'static> Journal<O> {
         self.gate.weigh(clock_ms, evidence);
     }
 
+    /// Ends the reign of this leader, and begins the next one at [`ClockGap::return_ms`]. It has no effect
+    /// unless that is still about `to_ms`. Only the rows show whether the return was committed.
+    pub fn return_time(&self, to_ms: i64) {
+        self.gate.return_time(to_ms);
+    }
+
     /// Returns log time minus the wall clock of this node, in milliseconds: positive if log time is
     /// ahead. `None` unless this node leads a reign.
     pub fn clock_difference_ms(&self) -> Option<i64> {

@@ -58,16 +58,20 @@ impl Level {
     }
 
     /// Whether the level in force is known to the leader of this term. Without applied entries the
-    /// log may still contain some. A leader's first record in its term is blank, so once that is
-    /// applied, every earlier record is, too.
+    /// log may still contain some.
     pub(super) fn is_known(&self, term: u64) -> bool {
-        self.has_applied_entry() || self.last_term == term
+        self.has_applied_entry() || self.has_applied_all_before(term)
+    }
+
+    /// A leader's first record in its term is blank, so once that is applied, every earlier record is, too.
+    pub(super) fn has_applied_all_before(&self, term: u64) -> bool {
+        self.last_term == term
     }
 
     /// Returns the level of the next entry.
     pub(super) fn next(&self, kind: EntryKind) -> u32 {
         match kind {
-            EntryKind::Fence => self.in_force().max(self.raise_to),
+            EntryKind::Fence | EntryKind::Return => self.in_force().max(self.raise_to),
             EntryKind::Transactions | EntryKind::Checkpoint => self.in_force(),
         }
     }

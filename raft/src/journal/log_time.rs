@@ -6,9 +6,9 @@
 //! - **Behind that time**, log time runs 1.5 times as fast until it has caught up. If it is too far
 //!   behind, because the machine was suspended or the clocks were corrected, the reign ends, and
 //!   the next one begins at the right time.
-//! - **Ahead of that time**, log time cannot go back, since no entry is earlier than the last. It
-//!   does not stop either, but runs at half speed. So it is right again after twice the difference,
-//!   and until then an order lives at most twice as long.
+//! - **Ahead of that time**, log time goes back only if an operator orders a return. It does not
+//!   stop either, but runs at half speed. So it is right again after twice the difference, and
+//!   until then an order lives at most twice as long.
 //! - **Far from that time**, log time waits for evidence first ([`super::clock_gap`]).
 //! - **Without an agreed time**, because two clocks disagree, log time follows the monotonic clock
 //!   alone. It cannot leap, so no order expires and no stored response is deleted too early.

@@ -152,7 +152,7 @@ impl Desk {
     /// index.
     fn apply(&mut self, header: EntryHeader) {
         self.index += 1;
-        if header.kind == EntryKind::Fence {
+        if header.kind.begins_reign() {
             self.reign += 1;
         }
         let applied = Applied {
@@ -428,6 +428,41 @@ fn log_time_that_an_earlier_leader_moved_ahead_stays_ahead_and_slows_down() {
     assert_eq!(fence.log_time_ms, START_MS + DAY_MS + 1);
     desk.apply(fence);
     assert_eq!(desk.stamps(&[1_000, 1_000]), [DAY_MS + 500, DAY_MS + 1_000]);
+}
+
+#[test]
+fn a_new_leader_applies_the_entries_of_earlier_terms_before_a_fence_that_would_undo_a_return() {
+    let mut desk = Desk::new(1, 2);
+    desk.gate.on_reset(START_MS + 40 * DAY_MS, 10);
+    desk.lead(2);
+    assert!(desk.close().is_none());
+    desk.pass(10_000);
+    assert!(desk.close().is_none(), "the wait for a witness is over, but not that for the log");
+
+    let (kind, log_time_ms) = (EntryKind::Return, START_MS + 9_000);
+    desk.apply(EntryHeader { kind, reign: 0, term: 1, node: 2, sequence: 1, log_time_ms, feature_level: 10, count: 0 });
+    let fence = desk.close().unwrap().header;
+    assert_eq!((fence.kind, fence.log_time_ms), (EntryKind::Fence, START_MS + 10_000));
+}
+
+#[test]
+fn a_return_that_the_engine_refuses_leaves_log_time_as_it_was() {
+    let mut desk = Desk::reigning(2);
+    desk.gate.on_reset(START_MS + 40 * DAY_MS, 10);
+    assert!(desk.close().is_none());
+    desk.pass(10_000);
+
+    desk.gate.return_time(START_MS - HOUR_MS);
+    assert!(desk.gate.reign().is_some(), "the operator has seen another clock");
+    desk.gate.return_time(START_MS);
+    let refused = desk.close().unwrap();
+    assert_eq!((refused.header.kind, refused.header.log_time_ms), (EntryKind::Return, START_MS + 10_000));
+
+    desk.refuse(&refused, true);
+    let fence = desk.close().unwrap().header;
+    assert!(fence.kind == EntryKind::Fence && fence.log_time_ms > START_MS + 40 * DAY_MS);
+    desk.apply(fence);
+    assert!(desk.gate.clock_gap().is_some());
 }
 
 #[test]

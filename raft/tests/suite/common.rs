@@ -94,7 +94,8 @@ impl Apply for Counter {
             Payload::Entry(bytes) => {
                 let entry = EntryReader::parse(bytes).map_err(broken)?;
                 let header = *entry.header();
-                assert!(header.log_time_ms >= self.header.log_time_ms, "log time must not go back");
+                let goes_back = header.log_time_ms < self.header.log_time_ms;
+                assert_eq!(goes_back, header.kind == EntryKind::Return, "only a return sets log time back");
                 assert_eq!(header.term, at.term);
                 self.header.log_time_ms = header.log_time_ms;
                 if header.feature_level > self.level {
@@ -102,7 +103,7 @@ impl Apply for Counter {
                 }
                 self.header.feature_level = self.header.feature_level.max(header.feature_level);
                 match header.kind {
-                    EntryKind::Fence => self.header.reign += 1,
+                    EntryKind::Fence | EntryKind::Return => self.header.reign += 1,
                     EntryKind::Checkpoint => {}
                     EntryKind::Transactions => {
                         while self.hang.load(Ordering::Relaxed) {
@@ -398,6 +399,10 @@ impl Cluster {
     }
 
     pub async fn with(count: u64, tune: fn(&mut RaftConfig), exec: Exec) -> Cluster {
+        Cluster::at_level(count, tune, exec, 1).await
+    }
+
+    pub async fn at_level(count: u64, tune: fn(&mut RaftConfig), exec: Exec, level: u32) -> Cluster {
         init_logs();
         let mut cluster = Cluster {
             wires: Wires::default(),
@@ -407,7 +412,7 @@ impl Cluster {
             spoil: BTreeMap::new(),
             hang: BTreeMap::new(),
             skew: BTreeMap::new(),
-            levels: BTreeMap::new(),
+            levels: (1..=count).map(|id| (id, level)).collect(),
             exec,
             places: BTreeMap::new(),
         };

@@ -4,7 +4,7 @@ use crate::common;
 
 use std::sync::atomic::Ordering;
 
-use agora_raft::Health;
+use agora_raft::{Exec, Health};
 use common::{Cluster, eventually, eventually_ok};
 
 const HOUR_MS: i64 = 3_600_000;
@@ -67,5 +67,41 @@ async fn a_cluster_that_was_off_for_a_week_begins_at_the_right_time() {
     let (leader, _) = cluster.leader().await;
     let passed_ms = cluster.node(leader).journal().log_time_ms() - before_ms;
     assert!((7 * DAY_MS..7 * DAY_MS + HOUR_MS).contains(&passed_ms), "{passed_ms}");
+    cluster.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_return_reaches_a_node_that_was_down_and_outlasts_elections_and_restarts() {
+    let mut cluster = Cluster::at_level(3, |config| config.trusts_clocks = true, Exec::Threads, 10).await;
+    cluster.write("before").await;
+    let right_ms = cluster.node(cluster.leader().await.0).journal().log_time_ms();
+    let is_right = |cluster: &Cluster, id: u64| cluster.node(id).journal().log_time_ms() < right_ms + HOUR_MS;
+    let set_clocks =
+        |cluster: &Cluster, ms: i64| cluster.skew.values().for_each(|skew| skew.store(ms, Ordering::Relaxed));
+
+    set_clocks(&cluster, 40 * DAY_MS);
+    eventually("a leap", || (1..=3).all(|id| !is_right(&cluster, id)).then_some(())).await;
+    cluster.write("ahead").await;
+    set_clocks(&cluster, 0);
+    let absent = cluster.leader().await.0;
+    cluster.kill(absent).await;
+
+    let present = Vec::from_iter((1..=3).filter(|id| *id != absent));
+    eventually("a return", || {
+        for journal in present.iter().map(|id| cluster.node(*id).journal()) {
+            journal.clock_gap().and_then(|gap| gap.return_ms()).inspect(|to_ms| journal.return_time(*to_ms));
+        }
+        present.iter().all(|id| is_right(&cluster, *id)).then_some(())
+    })
+    .await;
+
+    // Only the absent node is left to elect with, and it still has the wrong time.
+    let (leader, _) = cluster.leader().await;
+    cluster.kill(leader).await;
+    cluster.restart(absent).await;
+    cluster.write("after").await;
+    cluster.restart(leader).await;
+    assert_eq!(cluster.settled().await, [b"before".as_slice(), b"ahead", b"after"]);
+    eventually("the right time on all nodes", || (1..=3).all(|id| is_right(&cluster, id)).then_some(())).await;
     cluster.shutdown().await;
 }

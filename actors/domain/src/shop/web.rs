@@ -16,6 +16,7 @@ use crate::{
     document::{Document, DocumentBody, DocumentKind, NoAction, TERMS_LEVEL},
     form,
     id::Uid,
+    time_returns::TimeReturns,
 };
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -28,8 +29,8 @@ pub struct ConsoleSettings {
 
 impl ConsoleSettings {
     /// Whether the console has moved since a member of staff signed in, which ends the session.
-    pub fn has_moved(stored: Option<&Document>, session: &Document) -> bool {
-        stored.is_some_and(|settings| session.created_ms < settings.updated_ms)
+    pub fn has_moved(stored: Option<&Document>, session: &Document, returns: &TimeReturns) -> bool {
+        stored.is_some_and(|settings| session.created_ms < returns.updated_ms(settings))
     }
 
     /// Takes an origin or the header `Host`. Ports do not count, because they do not separate cookies.

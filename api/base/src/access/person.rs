@@ -108,7 +108,9 @@ impl Person for Customer {
 /// 401 when the session has ended.
 pub fn person_of<P: Person>(view: &ReadView, session: Uid) -> ApiResult<(Uid, P)> {
     let session = view.document::<P::Session>(session.into())?.ok_or_else(session_ended)?;
-    if P::AUDIENCE == Audience::Staff && has_console_moved(view, &session)? {
+    // A postdated session would last longer by as much as the clock was wrong.
+    let is_postdated = view.time_returns()?.is_postdated(&session);
+    if is_postdated || P::AUDIENCE == Audience::Staff && has_console_moved(view, &session)? {
         return Err(session_ended());
     }
 
@@ -130,7 +132,7 @@ pub fn person_of<P: Person>(view: &ReadView, session: Uid) -> ApiResult<(Uid, P)
 /// 500 when the settings cannot be read.
 pub fn has_console_moved(view: &ReadView, session: &Document) -> ApiResult<bool> {
     let settings = view.document::<ConsoleSettings>(ConsoleSettings::KIND.only_id().into())?;
-    Ok(ConsoleSettings::has_moved(settings.as_ref(), session))
+    Ok(ConsoleSettings::has_moved(settings.as_ref(), session, view.time_returns()?))
 }
 
 /// Returns a refresh token, or `None` for any other text. That of a retired key must be of a

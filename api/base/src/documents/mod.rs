@@ -283,7 +283,10 @@ fn page_of_kind<'a>(
             view.ids_in_list(DocumentList { kind: kind.number, key: *key }, last, newest_first).peekable()
         };
         let mut lists: Vec<_> = BTreeSet::from_iter(keys).into_iter().map(ids).collect();
-        let rank = |id: &Uid| if newest_first { !id.0 } else { id.0 };
+        let returns = view.time_returns()?;
+        let runs = returns.runs();
+        let later_runs = |id: Uid| runs.iter().rev().position(|run| returns.is_in(run, id));
+        let rank = |id: &Uid| if newest_first { (later_runs(*id), !id.0) } else { (None, id.0) };
         let merged = std::iter::from_fn(|| {
             // An error has no rank, so it comes first.
             let ranked = lists.iter_mut().filter_map(|list| Some((list.peek()?.as_ref().ok().map(rank), list)));

@@ -60,7 +60,8 @@ impl SessionView {
         let staff = view.document(session.staff_id)?;
         let staff: Option<Staff> = staff.map(|staff| staff.read()).transpose()?;
         let end = staff.and_then(|staff| session.end(&staff));
-        let end = end.or(has_console_moved(view, document)?.then_some(SessionEnd::AllEnded));
+        let have_all_ended = has_console_moved(view, document)? || view.time_returns()?.is_postdated(document);
+        let end = end.or(have_all_ended.then_some(SessionEnd::AllEnded));
         let status = if end.is_some() { SessionStatus::Revoked } else { session.status };
         Ok(Self {
             document: DocumentView::with(Session { status, ..session }, document, document.index),

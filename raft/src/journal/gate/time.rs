@@ -4,7 +4,7 @@ use tokio::sync::watch;
 
 use super::{GateState, ReignGate};
 use crate::clock::Span;
-use crate::journal::clock_gap::{ClockGap, GAP_LEVEL, GapState, TimeEvidence};
+use crate::journal::clock_gap::{ClockGap, GAP_LEVEL, GapState, JUMP_MS_MIN, TimeEvidence};
 
 impl<O: Send + 'static> ReignGate<O> {
     /// Returns the current log time on a leader, and the log time of the last entry on other nodes.
@@ -93,13 +93,43 @@ impl<O: Send + 'static> ReignGate<O> {
         self.publish_time(state);
     }
 
+    /// Makes log time continue from a time that may be earlier.
+    pub(super) fn set_time(&self, state: &mut GateState<O>, entry_time_ms: i64) {
+        state.last_time_ms = entry_time_ms;
+        state.log_time.follow(self.clock.monotonic(), entry_time_ms);
+        self.publish_time(state);
+        if self.gap.borrow().is_some() {
+            self.target(state);
+        }
+    }
+
+    /// See [`crate::Journal::return_time`].
+    pub(crate) fn return_time(&self, to_ms: i64) {
+        let mut state = self.state.lock();
+        let is_intended = self.return_ms(&state).is_some_and(|right_ms| (right_ms - to_ms).abs() < JUMP_MS_MIN);
+        if is_intended && state.reign.is_some() {
+            state.wants_return = true;
+            self.end_reign_locked(&mut state, "log time returns");
+            self.work.notify_one();
+        }
+    }
+
+    /// Returns the time of the next fence, if that is a return.
+    pub(super) fn take_return(&self, state: &mut GateState<O>) -> Option<i64> {
+        std::mem::take(&mut state.wants_return).then(|| self.return_ms(state))?
+    }
+
+    fn return_ms(&self, state: &GateState<O>) -> Option<i64> {
+        state.gap.gap(self.monotonic_ms())?.return_ms()
+    }
+
     /// Whether log time stays where it is when the clocks are far from it.
     pub(crate) fn holds_time(&self) -> bool {
         self.holds(&self.state.lock())
     }
 
     fn holds(&self, state: &GateState<O>) -> bool {
-        !self.settings.trusts_clocks && state.last_time_ms > 0 && state.level.for_decisions() >= GAP_LEVEL
+        !self.settings.trusts_clocks && finds_gaps(state)
     }
 
     /// Looks for a gap on any node. A leader also does so before each entry.
@@ -112,11 +142,11 @@ impl<O: Send + 'static> ReignGate<O> {
         let comparison = self.pulse.compare_clocks(&*self.clock, self.settings.node);
         let clocks = comparison.time(self.settings.clock_skew_max_ms)?;
         let (now_ms, log_ms) = self.publish_time(state);
-        if !self.holds(state) {
+        if !finds_gaps(state) {
             return Some(clocks);
         }
 
-        let target = state.gap.target(now_ms, log_ms, clocks);
+        let target = state.gap.target(now_ms, log_ms, clocks, self.settings.trusts_clocks);
         let gap = state.gap.gap(now_ms);
         self.origins.set_witness(&state.gap);
         let gap_state = gap.map(|gap| gap.state);
@@ -142,8 +172,11 @@ impl<O: Send + 'static> ReignGate<O> {
         self.pulse.now_ms().cast_signed()
     }
 
-    pub(super) fn awaits_witness(&self, state: &GateState<O>) -> bool {
-        state.gap.awaits_witness(self.monotonic_ms())
+    /// Whether a fence must wait for a witness, or for the entries of earlier terms: it would undo a
+    /// return among them.
+    pub(super) fn awaits_time(&self, state: &GateState<O>, term: u64) -> bool {
+        let may_have_returned = self.gap.borrow().is_some() && !state.level.has_applied_all_before(term);
+        may_have_returned || state.gap.awaits_witness(self.monotonic_ms())
     }
 
     pub(crate) fn clock_gap(&self) -> Option<ClockGap> {
@@ -169,6 +202,10 @@ impl<O: Send + 'static> ReignGate<O> {
     pub(crate) fn outside_ms(&self) -> i64 {
         self.origins.outside_ms(self.monotonic_ms(), self.clock.wall_ms())
     }
+}
+
+fn finds_gaps<O>(state: &GateState<O>) -> bool {
+    state.last_time_ms > 0 && state.level.for_decisions() >= GAP_LEVEL
 }
 
 fn log_gap(gap: Option<ClockGap>) {
