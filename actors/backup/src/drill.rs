@@ -7,6 +7,7 @@ use std::{
 };
 
 use agora_actors::{ReadView, read::BooksScan};
+use agora_domain::time::HOUR_MS;
 use agora_storage::{Disk, DiskCipher, FileDisk, HashPlace, RowOptions, Rows, scrub};
 use serde::{Deserialize, Serialize};
 
@@ -42,6 +43,13 @@ pub struct DrillReport {
 pub struct DrillRecord {
     pub last: Option<DrillReport>,
     pub last_good: Option<DrillReport>,
+}
+
+impl DrillRecord {
+    /// Returns the last drill, unless it is postdated: it would delay all work that counts from it.
+    pub(crate) fn last_by(&self, now_ms: i64) -> Option<&DrillReport> {
+        self.last.as_ref().filter(|last| last.finished_ms <= now_ms + HOUR_MS)
+    }
 }
 
 impl Repository {

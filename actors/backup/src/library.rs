@@ -28,7 +28,9 @@ use crate::{
     live::{LiveShop, Pace},
     plan::{RestorePoint, RestoreTarget},
     replay::BackupSource,
-    repository::{BackupCause, ListedBackup, Repository, first_key, manifest_name, new_name, time_in_name},
+    repository::{
+        BackupCause, ListedBackup, Repository, first_key, manifest_name, new_name, place_postdated, time_in_name,
+    },
     seal::BackupKey,
     store::BackupStore,
 };
@@ -95,6 +97,7 @@ impl BackupLibrary {
             listed.push(ListedBackup { backup, manifest });
         }
         listed.sort_by_key(|one| one.backup.header.as_ref().map_or((0, 0), |one| (one.created_ms, one.index)));
+        place_postdated(&mut listed);
         listed.extend(self.store.as_ref().map_or(Ok(Vec::new()), Repository::backups)?);
         Ok(listed)
     }

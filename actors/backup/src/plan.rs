@@ -7,6 +7,7 @@ use agora_domain::{
     document::{DocumentBody, DocumentEvent},
     privacy::Erasure,
 };
+use agora_raft::AppliedEntry;
 use agora_storage::snapshot::SnapshotHeader;
 use jiff::{SignedDuration, Timestamp};
 use schemars::JsonSchema;
@@ -145,17 +146,18 @@ impl Repository {
         let mut point = self.start(from, target, ends, joins)?;
         let SnapshotHeader { lineage, index: mut reached, created_ms: mut reached_ms, .. } = point.header;
         let segments = self.segments(lineage, reached)?;
+        let returned = self.return_before(target, reached_ms, &segments)?;
         let is_reached = |index: u64, time_ms: i64| match target {
             RestoreTarget::Latest => false,
             RestoreTarget::Index(wanted) => index >= wanted,
-            RestoreTarget::Time(wanted_ms) => time_ms > wanted_ms,
+            RestoreTarget::Time(wanted_ms) => index >= returned && time_ms > wanted_ms,
         };
         for segment in &segments {
             if is_reached(reached, reached_ms) || segment.first > reached + 1 {
                 break;
             }
             if segment.last > reached {
-                (reached, reached_ms) = (segment.last, segment.last_ms.max(reached_ms));
+                (reached, reached_ms) = (segment.last, segment.time_ms().unwrap_or(reached_ms));
                 point.segments.push(*segment);
             }
         }
@@ -182,6 +184,22 @@ impl Repository {
         }
         point.stop_at(target)?;
         Ok(point)
+    }
+
+    /// Returns the end of the last segment in which the time goes back to that of `target` or before it, or 0.
+    fn return_before(&self, target: RestoreTarget, begun_ms: i64, segments: &[SegmentName]) -> Result<u64> {
+        let RestoreTarget::Time(wanted_ms) = target else { return Ok(0) };
+        let mut before_ms = begun_ms;
+        let mut end = 0;
+        for name in segments.iter().filter(|name| name.time_ms().is_some()) {
+            if name.last_ms < before_ms
+                && self.segment(name)?.entries.iter().filter_map(time_of).any(|ms| ms <= wanted_ms)
+            {
+                end = name.last;
+            }
+            before_ms = name.last_ms;
+        }
+        Ok(end)
     }
 
     /// Returns the backup or the beginning of a lineage from which one lineage's segments lead to `target`.
@@ -264,16 +282,19 @@ impl RestorePoint {
     fn stop_at(&mut self, target: RestoreTarget) -> Result<()> {
         while let Some(name) = self.segments.last() {
             let segment = self.repository.segment(name)?;
+            // Postdated entries come before some with an earlier time.
+            let is_included = |entry: &&AppliedEntry| time_of(entry).is_some_and(|ms| target.includes(entry.index, ms));
+            let included = segment.entries.iter().rfind(is_included).map_or(0, |entry| entry.index);
             let wanted = segment.entries.iter().take_while(|entry| match target {
                 RestoreTarget::Latest => true,
                 RestoreTarget::Index(index) => entry.index <= index,
-                RestoreTarget::Time(time_ms) => time_of(entry).is_none_or(|entry_ms| entry_ms <= time_ms),
+                RestoreTarget::Time(_) => entry.index <= included || time_of(entry).is_none(),
             });
             let wanted: Vec<_> = wanted.filter(|entry| entry.index > self.header.index).collect();
             if let Some(last) = wanted.last() {
-                let before = self.segments.iter().rev().skip(1).map(|earlier| earlier.last_ms);
-                let times = before.chain(wanted.iter().rev().find_map(|entry| time_of(entry)));
-                self.header.created_ms = times.fold(self.header.created_ms, i64::max);
+                let before = self.segments.iter().rev().skip(1).filter_map(SegmentName::time_ms);
+                let mut times = wanted.iter().rev().filter_map(|entry| time_of(entry)).chain(before);
+                self.header.created_ms = times.next().unwrap_or(self.header.created_ms);
                 (self.header.index, self.header.term, self.digest) = (last.index, last.term, last.digest);
                 self.keyring = segment.keyring;
                 break;

@@ -92,6 +92,24 @@ impl ListedBackup {
     }
 }
 
+/// Takes backups in the order of their times, and moves each before those of its lineage that have a higher
+/// index. Only a return of the shop's time makes the two orders differ.
+pub(crate) fn place_postdated(backups: &mut Vec<ListedBackup>) {
+    let index_of = |listed: &ListedBackup| listed.backup.header.as_ref().map_or(0, |header| header.index);
+    let mut placed = Vec::from_iter(backups.drain(..).enumerate());
+    placed.sort_by_key(|(_, listed)| index_of(listed));
+
+    let mut earliest = BTreeMap::new();
+    for (place, listed) in placed.iter_mut().rev() {
+        if let Ok(header) = &listed.backup.header {
+            *place =
+                *earliest.entry(header.lineage).and_modify(|known| *known = (*place).min(*known)).or_insert(*place);
+        }
+    }
+    placed.sort_by_key(|(place, _)| *place);
+    backups.extend(placed.into_iter().map(|(_, listed)| listed));
+}
+
 /// Names sort by time. The random end separates backups that two nodes begin at once.
 pub fn new_name(time_ms: i64) -> Result<String> {
     let time = jiff::Timestamp::from_millisecond(time_ms).map_err(ArchiveError::failed)?;
@@ -207,7 +225,9 @@ impl Repository {
             listed.insert(name, (object, backup));
         }
         self.listed.lock().clone_from(&listed);
-        Ok(listed.into_values().map(|(_, backup)| backup).collect())
+        let mut backups = Vec::from_iter(listed.into_values().map(|(_, backup)| backup));
+        place_postdated(&mut backups);
+        Ok(backups)
     }
 
     /// Returns the pictures that were stored for a backup, each with the name of its object.

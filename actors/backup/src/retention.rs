@@ -49,21 +49,25 @@ impl Repository {
         let parts = self.names("rows")?;
         let mut whole = backups.iter().filter(|one| one.manifest.as_ref().is_some_and(|one| one.is_whole(&parts)));
         let kept_count = newest.min(schedule.keep_days * 24 / schedule.every_hours.max(1));
-        let oldest_kept = whole.clone().rev().take(kept_count as usize).last();
+        let kept_from_ms = whole.clone().rev().take(kept_count as usize).map(begun_ms).min();
         let base = whole.rfind(|one| one.backup.header.as_ref().is_ok_and(|one| one.created_ms <= from_ms));
         let mut from_ms = base.map_or(from_ms - GRACE_MS, begun_ms);
-        from_ms = oldest_kept.map_or(from_ms, |oldest| from_ms.min(begun_ms(oldest)));
+        from_ms = from_ms.min(kept_from_ms.unwrap_or(from_ms));
         // While newer backups are known to be damaged, the last proven one stays.
+        let mut may_expire = &backups[..];
         if drills.last.is_some_and(|drill| drill.is_damaged) {
-            from_ms = from_ms.min(drills.last_good.and_then(|drill| time_in_name(&drill.backup)).unwrap_or(0));
+            let proven = drills.last_good.map(|drill| drill.backup).unwrap_or_default();
+            from_ms = from_ms.min(time_in_name(&proven).unwrap_or(0));
+            may_expire = &backups[..backups.iter().take_while(|one| one.backup.name != proven).count()];
         }
         let head = self.head()?;
         // A lineage without a backup depends on that of its predecessor.
         let dependent = head.as_ref().filter(|head| !backups.iter().any(|one| head.continues(one)));
         from_ms = from_ms.min(dependent.and_then(|head| time_in_name(head.root_backup()?)).unwrap_or(from_ms));
         let has_readable = backups.iter().any(|one| one.manifest.is_some());
-        let (kept, expired): (Vec<&ListedBackup>, Vec<_>) =
-            backups.iter().partition(|one| !has_readable || begun_ms(one) >= from_ms);
+        // A postdated backup expires with the next one.
+        let last_expired = may_expire.iter().rposition(|one| has_readable && begun_ms(one) < from_ms);
+        let (expired, kept) = backups.split_at(last_expired.map_or(0, |last| last + 1));
         expired.iter().try_for_each(|old| self.delete(&old.backup.name))?;
         let sweep = |folder: &str, is_unused: &dyn Fn(&StoredObject) -> bool| -> Result<()> {
             let objects = self.store.list(folder)?;
@@ -79,11 +83,11 @@ impl Repository {
                 && kept.iter().all(|one| one.backup.name != name)
         })?;
         let manifests: Option<Vec<_>> = kept.iter().map(|one| one.manifest.as_ref()).collect();
-        let (Some(manifests), Some(oldest)) = (manifests, kept.first()) else { return Ok(()) };
+        let (Some(manifests), Some(oldest_ms)) = (manifests, kept.iter().map(begun_ms).min()) else { return Ok(()) };
         // The archive's pictures are in no list. Each was written after the backup that precedes it.
-        let unused_before_ms = begun_ms(oldest) - GRACE_MS;
+        let unused_before_ms = oldest_ms - GRACE_MS;
         let mut joins = head.map(|head| head.joins).unwrap_or_default();
-        joins.retain(|join| join.origin.time_ms >= begun_ms(oldest));
+        joins.retain(|join| join.origin.time_ms >= oldest_ms);
         sweep("log", &|object| {
             let Some(segment) = SegmentName::parse(&object.name) else { return false };
             if joins.iter().any(|join| join.lineage == segment.lineage) {

@@ -53,7 +53,7 @@ impl BackupSchedule {
     /// A drill that has failed is repeated with the next backup, but not at once with its own repair.
     pub fn is_drill_due(&self, drills: &DrillRecord, backup_ms: i64, now_ms: i64) -> bool {
         self.drill_every_days > 0
-            && drills.last.as_ref().map_or(now_ms >= backup_ms + FIRST_DRILL_MS, |last| {
+            && drills.last_by(now_ms).map_or(now_ms >= backup_ms + FIRST_DRILL_MS, |last| {
                 match last.problems.is_empty() {
                     true => now_ms >= last.finished_ms + self.drill_every_days * DAY_MS,
                     false => backup_ms > last.finished_ms && now_ms >= last.finished_ms + HOUR_MS,
@@ -81,7 +81,7 @@ impl Repository {
         drills: &DrillRecord,
     ) -> Option<BackupCause> {
         let mut usable = backups.iter().filter(|one| head.continues(one)).filter_map(|one| one.manifest.as_ref());
-        if let Some(drill) = drills.last.as_ref().filter(|drill| drill.is_damaged)
+        if let Some(drill) = drills.last_by(head.end.time_ms).filter(|drill| drill.is_damaged)
             && !usable.clone().any(|one| one.cause == BackupCause::Repair && one.header.created_ms >= drill.finished_ms)
         {
             return Some(BackupCause::Repair);

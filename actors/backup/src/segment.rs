@@ -31,6 +31,11 @@ pub struct SegmentName {
 }
 
 impl SegmentName {
+    /// Returns the log time of its last entry that has one.
+    pub(crate) fn time_ms(&self) -> Option<i64> {
+        (self.last_ms != 0).then_some(self.last_ms)
+    }
+
     pub fn parse(name: &str) -> Option<Self> {
         let mut parts = name.strip_prefix("log/")?.split(['/', '-']);
         let parsed = Self {

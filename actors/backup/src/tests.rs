@@ -14,6 +14,7 @@ use std::{
     },
 };
 
+use agora_actors::ReadView;
 use agora_apply::{FEATURE_LEVEL, Machine, TransactionResult};
 use agora_domain::{
     Change, Transaction, Uid,
@@ -187,10 +188,15 @@ impl TestShop {
             legs: Vec::new(),
             outcome,
         }));
-        let (kind, log_time_ms, feature_level) = (EntryKind::Transactions, self.now_ms(), FEATURE_LEVEL);
+        let results = self.append(EntryKind::Transactions, entry);
+        assert!(matches!(results[0], TransactionResult::Applied(_)), "{results:?}");
+    }
+
+    fn append(&mut self, kind: EntryKind, entry: EntryBuilder) -> Vec<TransactionResult> {
+        let (log_time_ms, feature_level) = (self.now_ms(), FEATURE_LEVEL);
         let bytes = entry.finish(EntryHeader {
             kind,
-            reign: 0,
+            reign: ReadView::of(&*self.rows).unwrap().state().reign,
             term: 1,
             node: 1,
             sequence: 1,
@@ -200,8 +206,8 @@ impl TestShop {
         });
         let at = LogPosition { index: self.rows.applied() + 1, term: 1 };
         let result = Machine::open(&*self.rows).unwrap().apply_entry(&*self.rows, at, &bytes).unwrap();
-        assert!(matches!(result.results[0], TransactionResult::Applied(_)), "{result:?}");
         self.log.push(AppliedEntry { index: at.index, term: 1, digest: Some(result.state.digest), bytes });
+        result.results
     }
 
     fn library(&self) -> BackupLibrary {
@@ -439,6 +445,71 @@ fn a_leap_of_the_time_leaves_the_seven_newest_backups_and_their_points() {
         assert_eq!(shop.store.names("backups").len(), kept);
         shop.check(Index(9), 9, 9);
     }
+}
+
+/// restic/restic#21956: `latest` was a backup from the future. enzingerm/snapborg#35: such backups never expired.
+#[test]
+fn a_postdated_backup_is_not_the_newest_and_expires_with_the_next_one() {
+    let mut shop = TestShop::new();
+    shop.wait(400 * DAY_MS);
+    shop.upload(1).archive().unwrap();
+    let postdated = shop.back_up().unwrap();
+
+    shop.wait(-400 * DAY_MS);
+    shop.append(EntryKind::Return, EntryBuilder::new());
+    shop.archive().unwrap();
+    assert_eq!(shop.repository().plan(None, Latest).unwrap().header.index, 3);
+    let newest = shop.back_up().unwrap();
+    assert_eq!(shop.library().resolve("latest").unwrap(), newest);
+    assert_eq!(shop.repository().plan(None, Time(shop.now_ms())).unwrap().name(), newest);
+
+    let is_kept = |shop: &TestShop| shop.store.names("backups").iter().any(|name| name.ends_with(&postdated));
+    shop.prune().unwrap();
+    assert!(is_kept(&shop));
+    for _ in 0..2 {
+        shop.wait(31 * DAY_MS);
+        shop.upload(1).archive().unwrap();
+        shop.back_up().unwrap();
+    }
+    shop.prune().unwrap();
+    assert!(!is_kept(&shop));
+}
+
+#[test]
+fn a_time_after_a_return_is_reached_from_an_earlier_backup_with_all_postdated_writes() {
+    for has_own_segments in [true, false] {
+        let mut shop = TestShop::new();
+        shop.upload(1).archive().unwrap();
+        shop.back_up().unwrap();
+        let mut points = Vec::new();
+        for step_ms in [DAY_MS, 400 * DAY_MS, -399 * DAY_MS, DAY_MS] {
+            shop.wait(step_ms);
+            if step_ms < 0 {
+                shop.append(EntryKind::Return, EntryBuilder::new());
+            }
+            shop.upload(1);
+            points.push((shop.rows.applied(), shop.now_ms()));
+            if has_own_segments {
+                shop.archive().unwrap();
+            }
+        }
+        shop.archive().unwrap();
+
+        let reached =
+            |target| shop.repository().plan(None, target).map(|one| (one.header.index, one.header.created_ms));
+        for at in [0, 2, 3] {
+            assert_eq!(reached(Time(points[at].1)), Ok(points[at]));
+        }
+        assert_eq!(reached(Latest), Ok(points[3]));
+    }
+}
+
+/// duplicati/duplicati#2904: after a wrong clock, the next run was planned for the following year.
+#[test]
+fn a_postdated_drill_delays_no_other() {
+    let last = Some(DrillReport { finished_ms: 400 * DAY_MS, ..DrillReport::default() });
+    let drills = DrillRecord { last, last_good: None };
+    assert!(BackupSchedule::default().is_drill_due(&drills, 0, DAY_MS));
 }
 
 /// pgbackrest/pgbackrest #54: backups in quick succession shortened the time that could be restored.

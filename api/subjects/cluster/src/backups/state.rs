@@ -53,16 +53,28 @@ pub enum BackupTask {
 impl BackupOverview {
     /// Returns the time of this lineage's newest complete backup.
     pub fn last_backup_ms(&self, api: &ApiState) -> Option<i64> {
+        self.last_backup(api).map(|(_, created_ms)| created_ms)
+    }
+
+    /// Returns its log index and its time.
+    fn last_backup(&self, api: &ApiState) -> Option<(u64, i64)> {
         let inventory = last_inventory(api).found;
         let whole = self.backups.iter().filter(|one| inventory.is_whole(one));
         let headers = whole.filter_map(|one| one.backup.header.as_ref().ok());
-        headers.filter(|header| Some(header.lineage) == api.lineage()).map(|header| header.created_ms).max()
+        headers.filter(|header| Some(header.lineage) == api.lineage()).map(|one| (one.index, one.created_ms)).max()
     }
 
+    /// After a return of the time, a backup is due at once: a restore finds its point by time.
     pub fn next_backup_ms(&self, api: &ApiState) -> Option<i64> {
-        let (last_ms, settings) =
-            (self.last_backup_ms(api)?, settings_in(&api.shop.read_local().ok()?, &api.shop).ok()?);
-        Some(self.schedule?.next_ms(last_ms, ShopZone::named(settings.time_zone.as_deref()).offset_ms(last_ms)))
+        let schedule = self.schedule?;
+        let (last_index, last_ms) = self.last_backup(api)?;
+        let view = api.shop.read_local().ok()?;
+        if let Some(later) = view.time_returns().ok()?.0.last().filter(|last| last.index > last_index) {
+            return Some(later.to_ms);
+        }
+
+        let zone = ShopZone::named(settings_in(&view, &api.shop).ok()?.time_zone.as_deref());
+        Some(schedule.next_ms(last_ms, zone.offset_ms(last_ms)))
     }
 
     pub fn own_head(&self, api: &ApiState) -> Option<&ArchiveHead> {

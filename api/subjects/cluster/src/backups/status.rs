@@ -236,8 +236,9 @@ async fn status(call: Call) -> ApiResult<Json<BackupStatus>> {
     failures.extend(backups.failures.lock().clone());
     let overview = opened.overview.lock().clone();
     let inventory = last_inventory(api);
-    let mut usable = overview.backups.iter().filter(|one| inventory.found.is_usable(overview.head.as_ref(), one));
-    let oldest = usable.find_map(|one| one.backup.header.as_ref().ok()).filter(|_| has_store);
+    let usable = overview.backups.iter().filter(|one| inventory.found.is_usable(overview.head.as_ref(), one));
+    // The first one may be postdated.
+    let oldest_ms = usable.filter_map(|one| Some(one.backup.header.as_ref().ok()?.created_ms)).min();
     let (archived_index, archived_ms) = archived(api, &overview).unzip();
     let store = match opened.config.place {
         BackupPlace::Node => "node",
@@ -254,7 +255,7 @@ async fn status(call: Call) -> ApiResult<Json<BackupStatus>> {
         schedule: overview.schedule,
         last_backup_at: overview.last_backup_ms(api).map(Timestamp::clamped),
         next_backup_at: overview.next_backup_ms(api).map(Timestamp::clamped),
-        restorable_from: oldest.map(|header| Timestamp::clamped(header.created_ms)),
+        restorable_from: oldest_ms.filter(|_| has_store).map(Timestamp::clamped),
         archived_at: archived_ms.map(Timestamp::clamped),
         archived_index,
         last_drill: overview.drills.last.as_ref().map(drill_view),
