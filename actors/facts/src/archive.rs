@@ -8,6 +8,7 @@
 
 use std::{collections::BTreeMap, fs, io, ops::ControlFlow, path::PathBuf, sync::Arc};
 
+use agora_domain::time_returns::TimeReturns;
 use parking_lot::Mutex;
 
 use crate::{
@@ -80,6 +81,8 @@ struct ArchivedFacts {
     /// Roll-ups that had too many sums, with the index at which they were tried.
     too_large: BTreeMap<RollUpKey, u64>,
     may_need_roll_ups: bool,
+    /// How often postdated rows were discarded. A roll-up that was begun earlier has summed them.
+    returns: u64,
 }
 
 impl ArchivedFacts {
@@ -130,6 +133,7 @@ impl FactArchive {
             recent_events: 0,
             too_large: BTreeMap::new(),
             may_need_roll_ups: true,
+            returns: 0,
         };
         let mut files = Vec::new();
         for path in dir.iter().flat_map(fs::read_dir).flatten().flatten().map(|entry| entry.path()) {
@@ -166,6 +170,24 @@ impl FactArchive {
         if state.contents.segments.iter().any(|file| file.is_damaged()) {
             state.chain_segments();
         }
+    }
+
+    /// Discards the rows that were derived from postdated entries before the return. The position goes back.
+    pub fn discard_postdated(&self, returns: &TimeReturns) {
+        let state = &mut *self.state.lock();
+        let is_postdated = |index: u64, time_ms: i64| returns.entry_ms(index, time_ms) < time_ms;
+        let has_postdated = |file: &Arc<FactFile>| is_postdated(file.label.through, file.label.log_ms);
+        let FactPosition { index, time_ms, .. } = state.position;
+        if !is_postdated(index, time_ms) && !state.contents.segments.iter().any(has_postdated) {
+            return;
+        }
+
+        // They go first, because after a crash only the segments show what is left to do.
+        std::mem::take(&mut state.contents.roll_ups).values().for_each(|file| file.remove());
+        state.contents.segments.extract_if(.., |file| has_postdated(file)).for_each(|file| file.remove());
+        state.too_large.clear();
+        state.returns += 1;
+        state.chain_segments();
     }
 
     /// Discards the roll-ups if the shop's time zone has changed.
@@ -266,6 +288,7 @@ impl FactArchive {
         }
         let (contents, calendar, too_large) = (state.contents.clone(), state.calendar.clone(), state.too_large.clone());
         let now_ms = state.position.time_ms;
+        let returns = state.returns;
         drop(state);
         let done = |key: &RollUpKey| {
             let built = contents.roll_ups.get(key).map(|file| file.label.through);
@@ -282,6 +305,7 @@ impl FactArchive {
             drop(state);
             let mut label = FactLabel { series, layer, through, from_ms, to_ms, zone, ..FactLabel::default() };
             match sum_up(&contents, &calendar, &mut label, self.limits.roll_up_groups, &mut || pause(left)) {
+                _ if self.state.lock().returns != returns => return,
                 Ok(Some(bytes)) => {
                     self.state.lock().add_roll_up(Arc::new(FactFile::new(self.dir.as_deref(), label, bytes)));
                 }

@@ -314,6 +314,8 @@ impl FactWorker {
             let _ = shared.archive.set(Arc::new(FactArchive::open(dir, zone()?.as_deref(), shared.limits)));
             return Ok(false);
         };
+        let returns = rows.time_returns().map_err(unreadable)?;
+        archive.discard_postdated(returns);
         archive.discard_damaged();
         let at = archive.position();
         // After a crash, the rows can be behind the files.
@@ -321,6 +323,9 @@ impl FactWorker {
             archive.set_zone(zone()?.as_deref());
             let page = rows.feed_page(at.index, EVENTS_MAX).map_err(unreadable)?;
             let mut events = page.items;
+            for event in &mut events {
+                event.time_ms = returns.entry_ms(event.index, event.time_ms);
+            }
             let last = events.last().filter(|_| page.more);
             let (mut index, mut time_ms) =
                 last.map_or((rows.index(), rows.state().log_time_ms), |last| (last.index, last.time_ms));

@@ -7,6 +7,7 @@ use std::{collections::HashMap, fs, ops::ControlFlow, path::PathBuf, sync::Arc};
 use agora_domain::{
     id::{AccountId, SkuId, Uid},
     money::Currency,
+    time_returns::{TimeReturn, TimeReturns},
 };
 use bytes::Bytes;
 use parquet::file::reader::{FileReader, SerializedFileReader};
@@ -395,6 +396,32 @@ fn the_skus_of_one_region_or_agent_are_read_from_roll_ups_without_the_others() {
     }
     check(&|_, agent| agent == Some(Uid(7)));
     check(&|_, _| false);
+}
+
+#[test]
+fn postdated_rows_are_derived_again_at_the_time_of_the_return_also_after_a_restart() {
+    for restarts in [false, true] {
+        let mut bench = ArchiveBench::hourly(BERLIN, "2027-04-10T00:00:00Z", 72);
+        let to_ms = ms("2027-04-11T00:00:00Z");
+        let returns = TimeReturns(vec![TimeReturn { index: 74, reign: 2, from_ms: to_ms + 39 * DAY_MS, to_ms }]);
+        let days = [0, to_ms, to_ms + 1, to_ms + 50 * DAY_MS];
+        assert_eq!(bench.sales(&days).unwrap().0, [24 * 20, 20, 47 * 20]);
+        if restarts {
+            bench.restart();
+        }
+
+        for (time_ms, rows) in &mut bench.log {
+            *time_ms = to_ms.min(*time_ms);
+            rows.iter_mut().for_each(|row| row.time_ms = *time_ms);
+        }
+        bench.archive.discard_postdated(&returns);
+        bench.add(to_ms, Vec::new());
+        bench.add(to_ms + 60 * DAY_MS, Vec::new());
+        assert_eq!(bench.sales(&days).unwrap().0, [24 * 20, 48 * 20, 0]);
+
+        bench.archive.discard_postdated(&returns);
+        assert_eq!(bench.follow(), 0, "they are derived again only once");
+    }
 }
 
 #[test]

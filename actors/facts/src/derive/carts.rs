@@ -77,7 +77,7 @@ impl CartStarts {
 /// Returns the state of a cart before an event. Most carts get their first line right after their
 /// creation, which the time in the id leads to.
 fn search(id: Uid, event: &FeedItem, rows: &ReadView) -> Result<CartStart> {
-    let mut after = rows.index_at(id.time_ms().min(event.time_ms) - 1)?;
+    let mut after = rows.index_at(rows.time_returns()?.id_ms(id).min(event.time_ms) - 1)?;
     let mut start = CartStart::Empty { version: 0, last_index: after.saturating_add(EMPTY_ENTRIES_MAX) };
     while after < event.index {
         let items = rows.feed(after, PAGE_EVENTS)?;

@@ -62,7 +62,7 @@ pub(super) fn add_coupon_rows(
     };
     let row = |kind| {
         let mut row = step_row(kind, item.index, item.time_ms);
-        (row.since_ms, row.account) = (Some(document.created_ms), coupon.customer_id);
+        (row.since_ms, row.account) = (Some(document.created_ms.min(item.time_ms)), coupon.customer_id);
         row.line_keys.coupon_batches = vec![coupon.batch_id.uid()];
         row
     };

@@ -3,6 +3,7 @@
 //! Invariant: the rows of an entry depend only on the log up to that entry. The view can be any later
 //! one, and every cache can be empty. The exception is the link between a guest and a customer with one
 //! address, which a view no longer has after an erasure or after staff have parted the addresses.
+//! A later return of log time changes the times of postdated rows, so the store derives them again.
 
 mod carts;
 mod documents;

@@ -3,7 +3,10 @@
 use std::{collections::HashMap, rc::Rc};
 
 use agora_actors::ReadView;
-use agora_domain::{At, Entity, Order, OrderEvent, OrderId, OrderStatus, order::Part};
+use agora_domain::{
+    At, Entity, Order, OrderEvent, OrderId, OrderStatus,
+    order::{Part, Step},
+};
 use agora_storage::{Error, Result};
 
 use super::{
@@ -97,7 +100,8 @@ impl OrderRows<'_> {
         let earlier = order.sale_version().filter(|version| *version < order.steps.len());
         let sold = earlier.map(|version| order.clone().at_version(version as u64));
         let mut base = self.row(FactKind::Sale, sold.as_ref().unwrap_or(order))?;
-        base.time_ms = order.steps.last().map_or(self.time_ms, |step| step.at_ms);
+        let returns = self.rows.time_returns()?;
+        base.time_ms = order.steps.last().map_or(self.time_ms, |step| returns.entry_ms(step.index, step.at_ms));
         (base.sums, base.order_keys.is_returning) = (FactSums::default(), !is_first);
         base.account = Some(self.first_sales.buyer(order.account, self.index, self.rows)?);
         base.line_keys.coupon_batches = batches_of(order, self.rows)?;
@@ -112,15 +116,17 @@ impl OrderRows<'_> {
             return Ok(());
         }
         let base = self.row(FactKind::Placed, after)?;
+        let returns = self.rows.time_returns()?;
+        let counted_ms = |step: &Step| returns.entry_ms(step.index, step.at_ms);
         for kind in reached {
             let mut row = FactRow { kind, ..base.clone() };
             let is_ready = |status| matches!(status, OrderStatus::Paid | OrderStatus::Confirmed);
             if matches!(kind, FactKind::Dispatched | FactKind::Delivered) {
                 let ready = || after.steps.iter().find(|step| is_ready(step.status));
                 let start = if kind == FactKind::Dispatched { ready() } else { first_parcel(after) };
-                row.minutes = Some(start.map_or(0, |step| minutes_between(step.at_ms, self.time_ms)));
+                row.minutes = Some(start.map_or(0, |step| minutes_between(counted_ms(step), self.time_ms)));
             } else {
-                (row.since_ms, row.sums.amount) = (Some(after.created_ms()), after.payable().minor);
+                (row.since_ms, row.sums.amount) = (after.steps.first().map(counted_ms), after.payable().minor);
             }
             out.push(row);
         }

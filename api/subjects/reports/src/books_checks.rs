@@ -64,9 +64,10 @@ fn is_due(api: &ApiState, now_ms: i64) -> ApiResult<bool> {
     let view = api.shop.read_local()?;
     let zone = ShopZone::named(settings_in(&view, &api.shop)?.time_zone.as_deref());
     let midnight_ms = zone.day_start(now_ms - NIGHT_MS, 0);
+    let returns = view.time_returns()?;
     Ok(api.shop.cluster().journal().feature_level() >= AUDIT_LEVEL
-        && view.time_at(view.feed_oldest()?)?.is_some_and(|first_ms| first_ms < midnight_ms)
-        && view.latest::<BooksCheck>(ListKey::ALL)?.is_none_or(|(id, _)| id.time_ms() < midnight_ms + NIGHT_MS))
+        && view.counted_time_at(view.feed_oldest()?)?.is_some_and(|first_ms| first_ms < midnight_ms)
+        && view.latest::<BooksCheck>(ListKey::ALL)?.is_none_or(|(id, _)| returns.id_ms(id) < midnight_ms + NIGHT_MS))
 }
 
 /// Gives all running checks the result of one scan.

@@ -134,7 +134,7 @@ impl Footprint {
     /// Reads the feed up to the view. The first call begins before the job.
     pub fn catch_up(&mut self, view: &ReadView, job: &UndoneJob, pacer: &Pacer) -> ApiResult<()> {
         if self.after == 0 {
-            self.after = view.index_at(job.document.created_ms - 1)?;
+            self.after = view.index_at(view.time_returns()?.id_ms(job.document.id) - 1)?;
             self.job_trace = job.document.id.0;
             self.undo_trace = job.undo_trace().0;
         }

@@ -128,7 +128,7 @@ fn opened_ms(rows: &ReadView) -> ApiResult<Option<i64>> {
     let Some(document) = rows.document::<OpeningSettings>(OpeningSettings::KIND.only_id().into())? else {
         return Ok(Some(0));
     };
-    Ok(document.read::<OpeningSettings>()?.is_open().then_some(document.updated_ms))
+    Ok(document.read::<OpeningSettings>()?.is_open().then_some(rows.time_returns()?.updated_ms(&document)))
 }
 
 fn episodes(rows: &ReadView, list: ListKey) -> ApiResult<Vec<(Uid, SalesDrop)>> {

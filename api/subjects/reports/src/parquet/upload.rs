@@ -197,7 +197,7 @@ pub async fn upload_facts(api: &ApiState, until_ms: i64) -> Result<bool, UploadF
 /// Returns the hour and the log indexes of the next file.
 fn next_part(rows: &ReadView, after: u64) -> ApiResult<Option<(i64, RangeInclusive<u64>)>> {
     let Some(first) = rows.feed(after, 1)?.into_iter().next() else { return Ok(None) };
-    let hour_ms = hour_of(first.time_ms);
+    let hour_ms = hour_of(rows.time_returns()?.entry_ms(first.index, first.time_ms));
     let last = rows.index_at(hour_ms + HOUR_MS - 1)?.clamp(first.index, first.index + ENTRIES_MAX - 1);
     Ok(Some((hour_ms, first.index..=last)))
 }
