@@ -87,14 +87,16 @@ impl BalanceBooking {
             _ => None,
         });
         let view = checkout.view()?;
-        let (balance, version) = if let Some(DocumentEvent::Written { body, version, .. }) = written {
-            (parse_body(id, body), version - 1)
+        let (balance, version, written_index) = if let Some(DocumentEvent::Written { body, version, .. }) = written {
+            (parse_body(id, body), version - 1, u64::MAX)
         } else if let Some(stored) = view.document::<AgentBalance>(id.into())? {
-            (stored.read(), stored.version)
+            (stored.read(), stored.version, stored.index)
         } else {
-            (Ok(AgentBalance::empty(agent, currency)), 0)
+            (Ok(AgentBalance::empty(agent, currency)), 0, u64::MAX)
         };
-        let balance = balance.map_err(|error| failed(error.to_string()))?;
+        let mut balance: AgentBalance = balance.map_err(|error| failed(error.to_string()))?;
+        // New entries must not take the time of a postdated one.
+        balance.booked_at = Timestamp::clamped(view.time_returns()?.entry_ms(written_index, balance.booked_at.ms()));
         let (index, now) = (view.index(), Timestamp::clamped(checkout.now_ms));
         Ok(Self { balance, version, index, now, entries: Vec::new(), legs: Vec::new() })
     }

@@ -93,7 +93,7 @@ impl GuestKey {
             let id = Uid(u128::from_be_bytes(*id));
             let (index, mark) = rest.as_chunks::<8>();
             let revoked_index = index.first().copied().map(u64::from_be_bytes);
-            key.covers(id.time_ms()).then_some(GuestToken { id, revoked_index, hides_codes: mark == [HIDES_CODES] })
+            key.covers_id(id).then_some(GuestToken { id, revoked_index, hides_codes: mark == [HIDES_CODES] })
         })
     }
 }

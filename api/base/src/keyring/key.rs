@@ -7,6 +7,7 @@ use aes_gcm::{
     AesGcm, KeyInit,
     aead::{Aead, consts::U12},
 };
+use agora_domain::{Uid, time_returns::TimeReturns};
 use base64::{Engine, engine::general_purpose::STANDARD};
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 
@@ -64,21 +65,28 @@ pub struct RingKey {
     pub(super) status: Option<KeyStage>,
     /// Time in milliseconds and log index of the key's retirement.
     retired: Option<(i64, u64)>,
+    returns: TimeReturns,
     pub(super) secret: String,
     derived: [[u8; 32]; CONTEXTS.len()],
 }
 
 impl RingKey {
-    pub(super) fn new(secret: &str, state: &KeyringState) -> Self {
+    pub(super) fn new(secret: &str, state: &KeyringState, returns: &TimeReturns) -> Self {
         let id = key_id(secret);
         let retired = state.key(&id).filter(|key| key.status >= KeyStage::Retired);
         Self {
             status: state.status_of(&id),
             retired: retired.map(|key| (key.since.ms(), key.since_index)),
+            returns: returns.clone(),
             secret: secret.to_owned(),
             derived: CONTEXTS.map(|context| blake3::derive_key(context, secret.as_bytes())),
             id,
         }
+    }
+
+    /// Returns a key that the shop does not know, and that only encrypts and decrypts.
+    pub(super) fn for_secrets(secret: &str) -> Self {
+        Self::new(secret, &KeyringState::default(), &TimeReturns::default())
     }
 
     pub fn derived(&self, purpose: KeyUse) -> &[u8; 32] {
@@ -95,6 +103,11 @@ impl RingKey {
     /// Whether the key's tokens are valid for something that began at this time.
     pub fn covers(&self, began_ms: i64) -> bool {
         self.retired.is_none_or(|(retired_ms, _)| began_ms <= retired_ms)
+    }
+
+    /// Whether the key's tokens are valid for what has this id, which may be postdated.
+    pub fn covers_id(&self, id: Uid) -> bool {
+        self.covers(self.returns.id_ms(id))
     }
 
     pub fn retired_index(&self) -> Option<u64> {
@@ -149,7 +162,7 @@ mod tests {
 
     #[test]
     fn sm4_gcm_gives_the_vector_of_rfc_8998() {
-        let mut key = RingKey::new("", &KeyringState::default());
+        let mut key = RingKey::for_secrets("");
         key.derived[KeyUse::Sm4 as usize][..16].copy_from_slice(&bytes("0123456789ABCDEFFEDCBA9876543210"));
         let nonce: [u8; NONCE_LEN] = bytes("00001234567800000000ABCD").try_into().unwrap();
         let plain = [0xAA_u8, 0xBB, 0xCC, 0xDD, 0xEE, 0xFF, 0xEE, 0xAA].map(|byte| [byte; 8]);

@@ -59,7 +59,7 @@ impl Keyring {
     /// After the next change of the key it can no longer be read, and is no longer needed.
     pub fn new(configured: Vec<String>, inheritance: &str) -> Self {
         let mut origins = KeyOrigins { configured, ..KeyOrigins::default() };
-        let open = |secret: &String| RingKey::new(secret, &origins.state).decrypt(inheritance.trim());
+        let open = |secret: &String| RingKey::for_secrets(secret).decrypt(inheritance.trim());
         let exported = origins.configured.iter().find_map(open).unwrap_or_default();
         origins.inherited = String::from_utf8_lossy(&exported).lines().map(str::to_owned).collect();
         Self(Arc::new(KeyringParts {
@@ -82,7 +82,7 @@ impl Keyring {
 
     /// Encrypts an [`Self::export`] for a restored node whose `keys.peer` is `secret`.
     pub fn inheritance(secret: &str, exported: &[u8]) -> String {
-        RingKey::new(secret, &KeyringState::default()).encrypt(SecretCipher::AesGcm, exported)
+        RingKey::for_secrets(secret).encrypt(SecretCipher::AesGcm, exported)
     }
 
     /// Adopts the keyring's document, unless a later version is known.
@@ -95,7 +95,8 @@ impl Keyring {
         let mut set = self.0.set.write();
         if document.version > set.version() {
             let (version, changed_ms) = (document.version, document.updated_ms);
-            *set = self.adopted(KeySet::of(KeyOrigins { state, version, changed_ms, ..set.origins.clone() }));
+            let returns = view.time_returns()?.clone();
+            *set = self.adopted(KeySet::of(KeyOrigins { state, version, changed_ms, returns, ..set.origins.clone() }));
         }
         Ok(())
     }

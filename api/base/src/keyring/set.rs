@@ -2,6 +2,7 @@
 
 use std::{cmp::Reverse, sync::Arc};
 
+use agora_domain::time_returns::TimeReturns;
 use agora_storage::WrappingKey;
 
 use super::key::{RingKey, key_id};
@@ -17,6 +18,7 @@ pub(super) struct KeyOrigins {
     /// Version of the document; 0 without one.
     pub version: u64,
     pub changed_ms: i64,
+    pub returns: TimeReturns,
 }
 
 pub struct KeySet {
@@ -30,7 +32,7 @@ pub struct KeySet {
 impl KeySet {
     pub(super) fn of(origins: KeyOrigins) -> Self {
         let KeyOrigins { configured, inherited, state, .. } = &origins;
-        let key = |secret: &String| Arc::new(RingKey::new(secret, state));
+        let key = |secret: &String| Arc::new(RingKey::new(secret, state, &origins.returns));
         let mut keys: Vec<_> = configured.iter().map(key).collect();
         let unlisted = inherited.first().filter(|_| state.keys.is_empty()).map(key);
         keys.splice(..0, unlisted);

@@ -77,6 +77,14 @@ impl SkuHistory {
         true
     }
 
+    /// Lets what has happened after a time count at that time.
+    fn end_at(&mut self, time_ms: i64) {
+        let ends = self.earlier.iter_mut().map(|one| &mut one.until_ms);
+        for own_ms in ends.chain([&mut self.since_ms]).chain(&mut self.paused_at_ms) {
+            *own_ms = time_ms.min(*own_ms);
+        }
+    }
+
     pub(crate) fn offer(&mut self, price_minor: i64, time_ms: i64) {
         if let Some(paused_at_ms) = self.paused_at_ms.take() {
             *self.pauses_ms.get_or_insert(0) += time_ms - paused_at_ms;
@@ -140,6 +148,11 @@ impl PriceHistory {
             return false;
         }
 
+        let is_postdated = time_ms < self.time_ms;
+        if is_postdated {
+            self.skus.values_mut().for_each(|history| history.end_at(time_ms));
+        }
+
         let key = sku.to_string();
         match (self.skus.get_mut(&key), price_minor) {
             (Some(known), Some(minor)) if known.price_minor != minor || known.paused_at_ms.is_some() => {
@@ -149,6 +162,7 @@ impl PriceHistory {
             (None, Some(price_minor)) => {
                 self.skus.insert(key, SkuHistory { price_minor, since_ms: time_ms, ..SkuHistory::default() });
             }
+            _ if is_postdated => {}
             _ => return false,
         }
         self.after = after;

@@ -94,9 +94,10 @@ impl PriorPrices {
         let key = sku.id.to_string();
         let Some(mut history) = self.history(rows, sku.id)? else { return Ok(None) };
 
+        let is_postdated = sku.updated_ms > self.now_ms && rows.time_returns()?.repeats(sku.updated_ms);
         // Leaving a list either changes the price or has no effect, so only new contents matter.
         let is_current = offered.product_index <= cursor.after
-            && sku.updated_ms <= cursor.time_ms
+            && (sku.updated_ms <= cursor.time_ms || is_postdated)
             && history.price_minor == offered.price.minor
             && !self.pending.iter().any(|rule| rule.contains(key.as_str()));
         if !is_current {

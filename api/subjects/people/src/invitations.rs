@@ -57,8 +57,10 @@ fn invitation(mails: &Mails, customer: &Stored<Customer>) -> [DocumentRequest; 2
 /// Returns the time of the latest invitation that was not accepted yet.
 fn last_invitation(view: &ReadView) -> ApiResult<Option<Timestamp>> {
     let latest = view.document_ids_between::<Customer>(Customer::invited(i64::MAX), Customer::invited(0)).next();
-    let Some(id) = latest.transpose()? else { return Ok(None) };
-    Ok(view.content::<Customer>(id)?.and_then(|customer| customer.invited_at))
+    let document = latest.transpose()?.map_or(Ok(None), |id| view.document::<Customer>(id.into()))?;
+    let returns = view.time_returns()?;
+    let Some(document) = document.filter(|document| !returns.is_postdated(document)) else { return Ok(None) };
+    Ok(document.read::<Customer>()?.invited_at)
 }
 
 #[derive(Serialize, JsonSchema)]

@@ -40,7 +40,7 @@ impl PhotoLinks {
             return Ok(true);
         }
         let token = query.split('&').find_map(|pair| pair.strip_prefix("token="));
-        let check = |key: &RingKey| open(&Self::key(key, &file.hash), token?).filter(|_| key.covers(order.0.time_ms()));
+        let check = |key: &RingKey| open(&Self::key(key, &file.hash), token?).filter(|_| key.covers_id(order.0));
         let Some(reader) = self.0.verify(check) else { return Ok(false) };
         if reader.is_empty() {
             return Ok(true);

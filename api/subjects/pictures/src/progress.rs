@@ -2,13 +2,19 @@
 
 use std::{sync::Arc, time::Duration};
 
+use agora_actors::ReadView;
 use agora_api_base::{
     config::ApiConfig,
     parts::Part,
     response::problem::{ApiResult, Code, Problem},
     state::ApiState,
 };
-use agora_domain::{AUDIT_LEVEL, Uid, document::ListKey, media::MediaFile, time::MINUTE_MS};
+use agora_domain::{
+    AUDIT_LEVEL, Document, Uid,
+    document::{DocumentBody, DocumentList, ListKey},
+    media::MediaFile,
+    time::MINUTE_MS,
+};
 use tokio::{sync::watch, time::Instant};
 
 use crate::state::library;
@@ -30,8 +36,25 @@ pub fn serve(api: &ApiState) {
     api.shop.serve_as_leader(SERVICE, Arc::new(move |_: &[u8], _: i64| Some(copied.borrow().to_be_bytes().to_vec())));
 }
 
+/// Returns files in the order in which they were uploaded.
+pub fn files_after(view: &ReadView, after: Option<Uid>, limit: usize) -> ApiResult<Vec<Document>> {
+    let kind = MediaFile::KIND.number;
+    let ids = view.ids_by_age(DocumentList { kind, key: ListKey::ALL }, after, false).take(limit);
+    ids.filter_map(|id| id.and_then(|id| view.document_of_kind(kind, id)).transpose()).map(|file| Ok(file?)).collect()
+}
+
+fn is_newer(api: &ApiState, file: u128, other: u128) -> ApiResult<bool> {
+    let view = api.shop.read_local()?;
+    let returns = view.time_returns()?;
+    Ok(returns.rank(Uid(file)) > returns.rank(Uid(other)))
+}
+
 pub fn advance(api: &ApiState, file: Uid) {
-    api.part::<CopiedPictures>().0.send_modify(|copied| *copied = file.0.max(*copied));
+    api.part::<CopiedPictures>().0.send_modify(|copied| {
+        if is_newer(api, file.0, *copied).unwrap_or(false) {
+            *copied = file.0;
+        }
+    });
 }
 
 async fn copied_by(api: &ApiState, member: u64) -> Option<u128> {
@@ -51,8 +74,10 @@ pub async fn has_copied(api: &ApiState, member: u64, joined_ms: i64) -> bool {
 
 /// Whether the files up to the id `copied` are all that were created until a time.
 fn covers(api: &ApiState, copied: u128, until_ms: i64) -> ApiResult<bool> {
-    let missing = api.shop.read_local()?.documents::<MediaFile>(ListKey::ALL, Some(Uid(copied)), 1)?;
-    Ok(missing.items.iter().all(|file| file.created_ms > until_ms))
+    let view = api.shop.read_local()?;
+    let returns = view.time_returns()?;
+    let missing = files_after(&view, Some(Uid(copied)), 1)?;
+    Ok(missing.iter().all(|file| file.created_ms.min(returns.id_ms(file.id)) > until_ms))
 }
 
 /// Checks that another voter has the pictures of a running member.
@@ -67,14 +92,17 @@ pub async fn check_removable(api: &ApiState, member: u64) -> ApiResult<()> {
     }
     let others: Vec<u64> =
         status.voters().filter(|one| one.id != member && one.is_reached()).map(|one| one.id).collect();
-    let mut best: Option<u128> = None;
+    let Some(own) = copied_by(api, member).await else { return Ok(()) };
+    let mut is_any_behind = false;
     for other in others {
-        best = best.max(copied_by(api, other).await);
+        let Some(copied) = copied_by(api, other).await else { continue };
+        // A recent picture got its second copy with the upload.
+        if !is_newer(api, own, copied)? || covers(api, copied, api.shop.now_ms() - MINUTE_MS)? {
+            return Ok(());
+        }
+        is_any_behind = true;
     }
-    let own = copied_by(api, member).await;
-    let Some(best) = best.filter(|best| Some(*best) < own) else { return Ok(()) };
-    // A recent picture got its second copy with the upload.
-    if covers(api, best, api.shop.now_ms() - MINUTE_MS)? {
+    if !is_any_behind {
         return Ok(());
     }
     let detail =

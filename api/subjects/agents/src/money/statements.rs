@@ -25,7 +25,7 @@ use agora_api_base::{
 use agora_domain::{
     Currency, Document, Money, OrderId, Uid,
     agents::{Agent, BalanceEntry, BalanceTotals},
-    document::DocumentId,
+    document::{DocumentBody, DocumentId, DocumentList},
     id::PrefixedId,
 };
 use agora_tables::{TableColumn, TableWriter};
@@ -112,12 +112,14 @@ impl MonthlyStatement {
         view: &'a ReadView,
         after: Option<Uid>,
     ) -> impl Iterator<Item = ApiResult<(BalanceEntry, Document)>> + use<'a> {
-        // Epochs begin at 1, so each of these ids precedes all entries of its millisecond.
-        let (start, end) = (Uid::new(self.month.start_ms, 0, 0), Uid::new(self.month.end_ms, 0, 0));
-        let list = BalanceEntry::of_balance(self.of.id.uid(), self.of.currency);
-        let ids = view.document_ids::<BalanceEntry>(list, Some(after.unwrap_or(start).into()), false);
-        ids.take_while(move |id| !id.as_ref().is_ok_and(|id| id.uid() >= end)).map(move |id| -> ApiResult<_> {
-            let document = documents::find(view, id?)?;
+        // Epochs begin at 1, so this id precedes all entries of its millisecond.
+        let start = Uid::new(self.month.start_ms, 0, 0);
+        let end_ms = self.month.end_ms;
+        let key = BalanceEntry::of_balance(self.of.id.uid(), self.of.currency);
+        let ids = view.ids_by_age(DocumentList { kind: BalanceEntry::KIND.number, key }, after.or(Some(start)), false);
+        let is_later = move |id: &Uid| view.time_returns().is_ok_and(|returns| returns.id_ms(*id) >= end_ms);
+        ids.take_while(move |id| !id.as_ref().is_ok_and(is_later)).map(move |id| -> ApiResult<_> {
+            let document = documents::find::<BalanceEntry>(view, id?.into())?;
             Ok((document.read::<BalanceEntry>()?, document))
         })
     }

@@ -110,7 +110,7 @@ impl PriceReplay {
         self.pacer.restart();
         let page = rows.feed_page(self.cursor.after, EVENTS_PER_READ)?;
         for entry in page.items.chunk_by(|a, b| a.index == b.index) {
-            if !self.pass_time(rows, present, entry[0].time_ms)? {
+            if self.pass_return(rows, present, entry[0].index)? || !self.pass_time(rows, present, entry[0].time_ms)? {
                 return Ok(false);
             }
             self.cursor.after = entry[0].index;
@@ -126,10 +126,23 @@ impl PriceReplay {
             }
         }
 
-        if page.more || !self.pass_time(rows, present, now_ms)? {
+        if page.more || self.pass_return(rows, present, rows.index())? || !self.pass_time(rows, present, now_ms)? {
             return Ok(false);
         }
         self.follow_limits(rows, present)?;
+        Ok(true)
+    }
+
+    /// Goes back with the shop's time, if that has returned up to a log entry. Returns whether it has.
+    fn pass_return(&mut self, rows: &ReadView, present: &ShopRules, index: u64) -> ApiResult<bool> {
+        let passed = self.cursor.after + 1..=index;
+        let Some(found) = rows.time_returns()?.0.iter().find(|one| passed.contains(&one.index)) else {
+            return Ok(false);
+        };
+        self.cursor.after = found.index;
+        self.cursor.time_ms = found.to_ms;
+        self.cursor.began_ms = self.cursor.began_ms.min(found.to_ms);
+        self.observe(rows, present, AffectedSkus { is_all: true, ..AffectedSkus::default() })?;
         Ok(true)
     }
 

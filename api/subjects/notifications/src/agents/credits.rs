@@ -48,6 +48,8 @@ impl CreditPeriods {
         }
         let about_id = DocumentId::<AgentBalance>::from(balance).to_string();
         let latest = view.latest::<Notification>(Notification::credits_to(&about_id))?;
+        let returns = view.time_returns()?;
+        let latest = latest.filter(|(id, _)| returns.id_ms(*id) == id.time_ms());
         let stored_ms = latest.and_then(|(_, latest)| period(&latest)).map(|(_, end_ms)| end_ms);
         let until_ms = match known_ms.max(stored_ms) {
             Some(end_ms) if from_ms < end_ms => {

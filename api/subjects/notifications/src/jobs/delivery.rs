@@ -44,7 +44,8 @@ pub(super) fn deliveries(
     Occasion { message, yields_to }: &Occasion,
 ) -> ApiResult<Vec<Notification>> {
     let mut all = Vec::new();
-    let existing = || active.iter().filter(|(id, _)| id.time_ms() <= item.time_ms);
+    let returns = view.time_returns()?;
+    let existing = || active.iter().filter(|(id, _)| returns.id_ms(*id) <= item.time_ms);
     if (holds_mail || existing().next().is_some()) && yields_to.is_none() && has_inbox(view, message)? {
         all.push(message.clone());
     }

@@ -92,7 +92,8 @@ fn replacement(
         return dropped(MessageFault::Outdated, OUTDATED);
     }
 
-    let send_ms = message.send_at.ms().max(now_ms);
+    let is_postdated = view.time_returns()?.is_postdated(document);
+    let send_ms = if is_postdated { now_ms } else { message.send_at.ms().max(now_ms) };
     let due = Notification { send_at: Timestamp::clamped(send_ms), calls: CallAttempts::at(send_ms), ..message };
     let removal = DocumentRequest::remove::<Notification>(document.id).if_version(document.version);
     Ok(vec![removal, due.create()])

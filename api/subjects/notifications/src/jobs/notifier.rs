@@ -21,7 +21,7 @@ use agora_api_base::{
 use agora_api_feed::events::event_id;
 use agora_domain::{
     AUDIT_LEVEL, Change, Command, Document, DocumentEvent, Uid, document::DocumentBody, feed_cursor::FeedCursor,
-    messages::Medium, time::DAY_MS,
+    messages::Medium, time::DAY_MS, time_returns::TimeReturns,
 };
 use tokio::time::Instant;
 
@@ -171,11 +171,13 @@ async fn follow(api: &ApiState, lineage: u128) -> ApiResult<()> {
     let mut position = NotifierPosition::read(&view, lineage)?;
     let mut active = channels::enabled(&view)?;
     let first = position.beginning(&view, &active, lineage, api.shop.now_ms())?;
+    // They change only with the epoch, which ends this job.
+    let returns = view.time_returns()?.clone();
     drop(view);
 
     held::release(api, &active, lineage).await?;
     if let Some(first) = first {
-        position.mail_until_ms = if has_mail(&active, i64::MAX) { MAIL_OPEN_MS } else { 0 };
+        position.mail_until_ms = if has_mail(&active, &returns, i64::MAX) { MAIL_OPEN_MS } else { 0 };
         position.store(api, first, 0, &[]).await?;
     }
     let (mut reader, mut skipped) = (FeedReader::new(&api.shop, position.after), 0);
@@ -183,7 +185,10 @@ async fn follow(api: &ApiState, lineage: u128) -> ApiResult<()> {
     let progress = ProgressLease(&api.part::<NotifierProgress>().0);
     while !active.is_empty() || position.mail_until_ms > api.shop.now_ms() {
         progress.0.store(reader.after(), Ordering::Relaxed);
-        let (view, items) = reader.next(&api.shop, EVENTS_PER_READ).await.map_err(Problem::storage)?;
+        let (view, mut items) = reader.next(&api.shop, EVENTS_PER_READ).await.map_err(Problem::storage)?;
+        for item in &mut items {
+            item.time_ms = returns.entry_ms(item.index, item.time_ms);
+        }
         let has_other_channels = items.iter().any(is_about::<NotificationChannel>);
         if has_other_channels {
             active = channels::enabled(&view)?;
@@ -211,7 +216,7 @@ async fn follow(api: &ApiState, lineage: u128) -> ApiResult<()> {
         drop(view);
         if let Some(last) = items.last() {
             position.mail_until_ms =
-                mail_until_ms(position.mail_until_ms, has_mail(&active, last.time_ms), last.time_ms);
+                mail_until_ms(position.mail_until_ms, has_mail(&active, &returns, last.time_ms), last.time_ms);
         }
         // The next leader must not read earlier events again with the present channels.
         let has_changed = has_other_channels || position.mail_until_ms != position.stored_mail_until_ms;
@@ -232,8 +237,8 @@ async fn follow(api: &ApiState, lineage: u128) -> ApiResult<()> {
     Ok(())
 }
 
-fn has_mail(active: &[(Uid, NotificationChannel)], at_ms: i64) -> bool {
-    active.iter().any(|(id, channel)| channel.medium == Medium::Email && id.time_ms() <= at_ms)
+fn has_mail(active: &[(Uid, NotificationChannel)], returns: &TimeReturns, at_ms: i64) -> bool {
+    active.iter().any(|(id, channel)| channel.medium == Medium::Email && returns.id_ms(*id) <= at_ms)
 }
 
 fn mail_until_ms(before_ms: i64, has_channel: bool, now_ms: i64) -> i64 {

@@ -92,8 +92,9 @@ pub(super) fn occasions(
     let Some(message) = message else { return Ok(all) };
     if let Some((problem, about)) = message.problem.zip(message.about_id.as_deref()) {
         let list = Notification::alerts_about(problem, about);
-        let latest = view.latest::<Notification>(list)?;
-        if alerts.contains(&list) || latest.is_some_and(|(_, last)| item.time_ms - last.send_at.ms() < ALERT_PAUSE_MS) {
+        let returns = view.time_returns()?;
+        let last_ms = view.latest::<Notification>(list)?.map(|(id, last)| last.send_at.ms().min(returns.id_ms(id)));
+        if alerts.contains(&list) || last_ms.is_some_and(|last_ms| item.time_ms - last_ms < ALERT_PAUSE_MS) {
             return Ok(all);
         }
         alerts.push(list);

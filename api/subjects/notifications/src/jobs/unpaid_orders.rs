@@ -169,12 +169,13 @@ pub(super) fn postponement(
 ) -> ApiResult<Option<Vec<DocumentRequest>>> {
     let Some(order) = message.order_id.map_or(Ok(None), |id| view.order(id))? else { return Ok(None) };
     let is_confirmation = matches!(message.scene, Scene::OrderConfirmed | Scene::OrderBankDetails);
-    let age_ms = now_ms - order.created_ms();
+    let created_ms = view.time_returns()?.id_ms(order.id.0);
+    let age_ms = now_ms - created_ms;
     if !is_confirmation || order.status().is_cancelled() || age_ms > DAY_MS {
         return Ok(None);
     }
 
-    let send_ms = now_ms.max(order.created_ms()) + age_ms.max(LASTING_MS);
+    let send_ms = now_ms.max(created_ms) + age_ms.max(LASTING_MS);
     let later =
         Notification { send_at: Timestamp::clamped(send_ms), calls: CallAttempts::at(send_ms), ..message.clone() };
     Ok(Some(vec![later.create(), DocumentRequest::remove::<Notification>(id)]))

@@ -6,6 +6,7 @@
 
 use std::{sync::Arc, time::Duration};
 
+use agora_actors::ReadView;
 use agora_api_base::{
     response::problem::{ApiResult, Code, Problem},
     state::ApiState,
@@ -110,7 +111,7 @@ fn ended_days(api: &ApiState) -> ApiResult<Vec<ReconciledPeriod>> {
     for (days, active_from_ms) in accounts {
         for period in (-MISSED_DAYS_MAX..0).filter_map(|back| days.day(now_ms, back)) {
             let books = PeriodBooks { view: &view, period: &period, now: period.to, has_reversals: true };
-            if now_ms < period.settled_ms() || books.content::<Reconciliation>(period.day_id(0))?.is_some() {
+            if now_ms < period.settled_ms() || is_begun(&view, &period)? {
                 continue;
             }
             if active_from_ms.is_some_and(|from_ms| from_ms < period.to.ms())
@@ -123,6 +124,13 @@ fn ended_days(api: &ApiState) -> ApiResult<Vec<ReconciledPeriod>> {
         }
     }
     Ok(ended)
+}
+
+/// A postdated comparison does not count, because its day may not have begun then.
+fn is_begun(view: &ReadView, period: &ReconciledPeriod) -> ApiResult<bool> {
+    let document = period.day_id(0).map_or(Ok(None), |id| view.document::<Reconciliation>(id.into()))?;
+    let Some(document) = document else { return Ok(false) };
+    Ok(!view.time_returns()?.is_postdated(&document) || document.read::<Reconciliation>()?.closed.is_some())
 }
 
 async fn compare_next(api: &ApiState, provider: PaymentMethod) -> ApiResult<()> {
