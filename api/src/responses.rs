@@ -17,7 +17,7 @@ pub use agora_api_cluster::{
     configuration::{ConfigReload, ConfigValue, NodeConfiguration},
     reachability::Reachability,
     standby::StandbyPromotion,
-    time::{ShopTime, TimeState},
+    time::{PostdatedList, ShopTime, TimeReturnPlan, TimeState},
     variant_name,
 };
 pub use agora_api_feed::event_schemas::EventTypesView;

@@ -15,7 +15,7 @@ import { Item, Menu } from '../components/menu.js';
 import { ActionDialog, Confirm } from '../components/overlay.js';
 import { Card, Page, Pairs, UnloadedCard } from '../components/page.js';
 import { Banner, Loading, Reason } from '../components/state.js';
-import { TimeCard } from './shop-time.js';
+import { TimeCard, useShopTime } from './shop-time.js';
 
 /** @typedef {import('../../browser/types').Member} Member */
 /** @typedef {import('../../browser/types').ClusterStatus} Status */
@@ -27,6 +27,7 @@ export default function Cluster() {
   const { data, error } = useResource('/cluster/status');
   const speed = useSpeed(data?.commit_index);
   const [adding, setAdding] = useState(false);
+  const shopTime = useShopTime();
   useRefreshEvery(2_000);
   if (error || !data)
     return html`
@@ -49,7 +50,7 @@ export default function Cluster() {
         status.disk_guard
           ? t('Too few nodes have disk space. Data can be read, and orders can be paid.')
           : spare > 0
-            ? isWhole && t('Everything is working. If one node fails, the shop stays online.')
+            ? isWhole && !shopTime?.in_doubt && t('Everything is working. If one node fails, the shop stays online.')
             : spare === 0
               ? t('The shop is online, but one more failure would stop new orders and changes.')
               : t('Too few nodes are reachable. Data can be read, but nothing can be changed.')
@@ -78,7 +79,7 @@ export default function Cluster() {
           detail=${t('Check its address, its peer.listen and the firewall.')}
         />
       `)}
-      <${TimeCard} />
+      <${TimeCard} shopTime=${shopTime} />
       <section class="card lanes" aria-label=${t('The log on each node')}>
         <header class="line" data-wrap data-gap="l">
           <h2>${status.members.length > 1 ? t('One log, {n} copies', { n: status.members.length }) : t('The log')}</h2>
@@ -233,7 +234,13 @@ function Node({ member, status }) {
               <span class="good">${t('working')}</span>
             ` : html`
               <span class="bad strong">
-                ${member.health === 'unreachable' ? t('No response') : member.cut_off ? t('cut off from the leader') : member.health === 'ok' ? t('disk full') : member.health}
+                ${member.health === 'unreachable'
+                  ? t('No response')
+                  : member.cut_off
+                    ? t('cut off from the leader')
+                    : member.health === 'ok'
+                      ? t('disk full')
+                      : member.health}
               </span>
             `,
           ],

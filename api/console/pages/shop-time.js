@@ -12,6 +12,7 @@ import { Card, Pairs } from '../components/page.js';
 import { Banner } from '../components/state.js';
 
 /** @typedef {import('../../browser/types').ShopTime} ShopTime */
+/** @typedef {import('../../browser/types').TimeReturnPlan} TimeReturnPlan */
 
 /** @param {string} at */
 const moment = at => time(at, { dateStyle: 'medium', timeStyle: 'short' });
@@ -39,11 +40,65 @@ function ConfirmClock({ shopTime, onClose }) {
   `;
 }
 
-export function TimeCard() {
-  const shopTime = /** @type {ShopTime | undefined} */ (useResource('/cluster/time').data);
+/** @param {TimeReturnPlan} plan */
+function postdatedPairs(plan) {
+  /** @type {[string, TimeReturnPlan['orders']][]} */
+  const lists = [
+    [t('Unpaid orders that will expire late'), plan.unpaid_orders],
+    [t('Orders that have expired too early'), plan.cancelled_orders],
+    [t('Invoices with a wrong date'), plan.invoices],
+  ];
+  const numbersText = (/** @type {TimeReturnPlan['orders']} */ { count, numbers }) =>
+    numbers.join(', ') + (count > numbers.length || !plan.is_complete ? ', …' : '');
+  return lists.filter(([, list]) => list.count > 0).map(([label, list]) => [label, numbersText(list)]);
+}
+
+/** @param {{ shopTime: ShopTime, onClose: () => void }} props */
+function ReturnTime({ shopTime, onClose }) {
+  const preview = useResource('/cluster/time/return');
+  const plan = /** @type {TimeReturnPlan | undefined} */ (preview.data);
+  const { busy, problem: refusal, run } = useWrite(() => {});
+  const problem = refusal ?? preview.error;
+  const setBack = () =>
+    run(() => send('POST', '/cluster/time/return', { to: plan?.to }).then(onClose), t('The shop has the right time again'));
+  const pairs = plan ? postdatedPairs(plan) : [];
+  return html`
+    <${Confirm}
+      title=${t('Is the clock right?')}
+      verb=${t('Set the shop back')}
+      ready=${Boolean(plan)}
+      ...${{ busy, problem, onClose }}
+      onConfirm=${setBack}>
+      <div class="stack">
+        <p>
+          ${t('Set the shop back only if it is {time} now. No order is lost, and everybody signs in again.', {
+            time: moment(plan?.to ?? shopTime.clock_at),
+          })}
+        </p>
+        ${pairs.length > 0 && html`
+          <p>${t('Note these numbers first. Somebody should look at each of them.')}</p>
+          ${pairs.map(([label, numbers]) => html`
+            <div key=${label}>
+              <b>${label}</b>
+              <p>${numbers}</p>
+            </div>
+          `)}
+        `}
+      </div>
+    <//>
+  `;
+}
+
+export const useShopTime = () => /** @type {ShopTime | undefined} */ (useResource('/cluster/time').data);
+
+/** @param {{ shopTime?: ShopTime }} props */
+export function TimeCard({ shopTime }) {
   const [isConfirming, setConfirming] = useState(false);
   if (!shopTime || shopTime.state === 'AGREED') return null;
 
+  const isAhead = shopTime.state === 'SHOP_AHEAD' || shopTime.state === 'CLOCK_BEHIND';
+  const needsAnswer = shopTime.in_doubt || isAhead;
+  const Question = isAhead ? ReturnTime : ConfirmClock;
   return html`
     <${Card} title=${t('Time')}>
       <div class="stack">
@@ -56,10 +111,12 @@ export function TimeCard() {
           ]}
         />
         ${shopTime.in_doubt && html`<p>${t('If the clock is wrong, set it on the server. The shop then continues by itself.')}</p>`}
-        ${shopTime.in_doubt && !may('cluster:write') && html`
-          <p>${t('If it is right, run this on the server:')} <code>sudo agora cluster time confirm</code></p>
+        ${needsAnswer && !may('cluster:write') && html`
+          <p>
+            ${t('If it is right, run this on the server:')} <code>sudo agora cluster time ${isAhead ? 'return' : 'confirm'}</code>
+          </p>
         `}
-        ${shopTime.in_doubt && may('cluster:write') && html`
+        ${needsAnswer && may('cluster:write') && html`
           <div class="btn-row">
             <${Button} icon="check" onClick=${() => setConfirming(true)}>
               ${t('The clock is right')}
@@ -67,7 +124,7 @@ export function TimeCard() {
           </div>
         `}
       </div>
-      ${isConfirming && html`<${ConfirmClock} shopTime=${shopTime} onClose=${() => setConfirming(false)} />`}
+      ${isConfirming && html`<${Question} shopTime=${shopTime} onClose=${() => setConfirming(false)} />`}
     <//>
   `;
 }

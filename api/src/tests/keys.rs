@@ -16,10 +16,12 @@ use agora_domain::{
     document::{DocumentId, all_kinds},
     id::PrefixedId,
     people::Staff,
+    time::DAY_MS,
 };
 
 use super::{
     mailbox::Mailbox,
+    reconciliations::shiftable_world,
     sign_in::{cookie, with, with_cookie},
     *,
 };
@@ -40,6 +42,10 @@ struct KeyedShop {
 
 impl KeyedShop {
     async fn start() -> Self {
+        Self::in_world(shiftable_world().0).await
+    }
+
+    async fn in_world(world: World) -> Self {
         let keys =
             ConfiguredKeys { shop: vec![SHOP_KEY.into()], admin: vec![ADMIN_KEY.into()], peer: vec![OLD.into()] };
         let file = Arc::new(Mutex::new(keys));
@@ -50,7 +56,7 @@ impl KeyedShop {
             webhooks_reach_private_networks: true,
             ..Mailbox::config()
         };
-        Self { bench: Bench::with(config).await, file }
+        Self { bench: Bench::in_world(config, world).await, file }
     }
 
     /// Starts another API on the same rows, as after a restore with a new configuration.
@@ -258,6 +264,19 @@ async fn a_link_to_unsubscribe_outlasts_its_key() {
     let path = text(&row["unsubscribe_url"]).replace("https://shop.example", "");
     bench.send(ask(Method::POST, &path).without("authorization")).await.expect(202);
     assert_eq!(bench.send(get("/api/v2/subscribers")).await.expect(200)["data"][0]["status"], "UNSUBSCRIBED");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_retired_key_keeps_the_link_of_a_postdated_order() {
+    let (world, clock) = shiftable_world();
+    let shop = KeyedShop::in_world(world).await;
+    clock.leap(&shop.bench, 40 * DAY_MS).await;
+    let link = shop.guest_link("A", OLD).await;
+    shop.bench.return_time(&clock, 40 * DAY_MS).await;
+
+    shop.change(OLD, NEW).await;
+    shop.bench.send(link).await.expect(200);
+    shop.bench.send(shop.guest_link("B", OLD).await).await.expect(401);
 }
 
 #[tokio::test(flavor = "multi_thread")]

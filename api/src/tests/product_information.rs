@@ -169,6 +169,28 @@ async fn an_undone_price_is_no_reduction_and_a_low_one_still_counts() {
     check(bench, &[("cup", 1_000, None), ("pot", 4_000, Some(5_000))]).await;
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn prices_and_planned_sales_count_at_their_right_time_after_a_return() {
+    let (world, clock) = shiftable_world();
+    let bench = &Bench::in_world(ApiConfig::default(), world).await;
+    bench.change_consumer_rules(json!({"prior_price_days": 30})).await;
+    for slug in ["cup", "pot"] {
+        product(bench, slug, 7_000, json!({})).await;
+    }
+    clock.leap(bench, 400 * DAY_MS).await;
+    set_prices(bench, "cup", 9_000, None).await;
+    settle(bench).await;
+    bench.return_time(&clock, 400 * DAY_MS).await;
+
+    let in_days = |days: i64| Timestamp::from_ms(bench.state.shop.wall_ms() + days * DAY_MS);
+    let planned = json!({"sale": {"price": money(4_000), "starts_at": in_days(20), "ends_at": in_days(21)}});
+    change_variant(bench, "pot", planned).await.expect(200);
+    clock.leap(bench, 35 * DAY_MS).await;
+    set_prices(bench, "cup", 9_000, Some(5_000)).await;
+    set_prices(bench, "pot", 7_000, Some(3_000)).await;
+    check(bench, &[("cup", 5_000, Some(9_000)), ("pot", 3_000, Some(4_000))]).await;
+}
+
 fn is_stalled_in(bench: &Bench, ms: i64) -> bool {
     let shop = &bench.state.shop;
     PriorPrices::are_stalled(&shop.read_local().unwrap(), shop.wall_ms() + ms).is_ok_and(|is_stalled| is_stalled)

@@ -180,6 +180,26 @@ async fn yesterday_is_compared_without_a_request_and_its_fees_are_posted_once() 
     }
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_day_that_was_compared_by_a_wrong_clock_is_compared_again_when_it_has_ended() {
+    let office = Office::open(Brand::Stripe).await;
+    let (shop, date) = (&office.shop, office.shop.fake.today());
+    let payments_on_the_next_day = async || {
+        office.clock.leap(shop, DAY_MS).await;
+        office.skip(0);
+        start_ended_days(&shop.state).await.unwrap();
+        let days = shop.until(PATH, |days| days["data"][0]["status"] == "MATCHED").await;
+        assert_eq!(days["data"][0]["date"], date);
+        days["data"][0]["result"]["totals"][0]["local"]["payments"].as_u64().unwrap_or(0)
+    };
+    assert_eq!(payments_on_the_next_day().await, 0);
+
+    shop.return_time(&office.clock, DAY_MS).await;
+    office.skip(0);
+    office.sell().await;
+    assert_eq!(payments_on_the_next_day().await, 1);
+}
+
 #[tokio::test]
 async fn today_closes_with_the_mock_and_opens_again_after_another_sale() {
     let office = Office { provider: "mock", ..Office::open(Brand::Stripe).await };

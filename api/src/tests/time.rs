@@ -1,5 +1,7 @@
 //! A shop of one node whose clock is wrong, or that was stopped for long.
 
+mod returns;
+
 use agora_api_base::config::ServiceUrls;
 use agora_domain::time::{DAY_MS, HOUR_MS, MINUTE_MS, Timestamp};
 

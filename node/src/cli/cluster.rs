@@ -1,6 +1,6 @@
 //! The options of `agora cluster …`, which shows a cluster and changes its members.
 
-use clap::Subcommand;
+use clap::{Subcommand, ValueEnum};
 
 use super::{ClusterAccess, InviteArgs, ReaderArgs, UpgradeArgs};
 
@@ -74,9 +74,11 @@ pub enum ClusterCommand {
     },
     /// Show the shop's time beside its clocks, and what to do if it is in doubt
     Time {
-        /// `confirm` tells the shop that its clocks are right
-        #[arg(value_name = "ACTION", value_parser = ["confirm"])]
-        action: Option<String>,
+        /// What to tell the shop
+        action: Option<TimeAction>,
+        /// Set the time back; without this option, `return` only prints what that leaves
+        #[arg(long, requires = "action")]
+        yes: bool,
         /// How to reach the cluster.
         #[command(flatten)]
         access: ClusterAccess,
@@ -93,4 +95,12 @@ pub enum ClusterCommand {
         #[command(flatten)]
         access: ClusterAccess,
     },
+}
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+pub enum TimeAction {
+    /// The clocks are right: end the wait
+    Confirm,
+    /// The shop is ahead: set its time back to that of the clocks
+    Return,
 }

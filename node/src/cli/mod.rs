@@ -36,7 +36,7 @@ pub use self::alerts::AlertsCommand;
 pub use self::audit::{AuditArgs, AuditCommand};
 pub use self::backup::{BackupCommand, OnlineCommand, RecoverArgs, RestoreArgs, SnapshotCommand};
 pub use self::bench::{BenchCommand, FillCommand, MeasureCommand};
-pub use self::cluster::ClusterCommand;
+pub use self::cluster::{ClusterCommand, TimeAction};
 pub use self::config::{ConfigCheckArgs, ConfigCommand};
 pub use self::demo::DemoDataArgs;
 pub use self::export::{ExportArgs, ExportedFormat, ExportedTable};

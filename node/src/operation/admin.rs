@@ -18,11 +18,11 @@ use serde_json::{Value, json};
 use tokio::task::JoinSet;
 
 use crate::{
-    cli::{ClusterAccess, ClusterCommand},
+    cli::{ClusterAccess, ClusterCommand, TimeAction},
     joining::{invite, reader},
     operation::{
         access::{TIMEOUT, address, connect, resolve_admin},
-        time::time_text,
+        time::{preview_text, returned_text, time_text},
     },
     running::peer_mark,
     setup::init,
@@ -76,11 +76,18 @@ pub async fn cluster(command: &ClusterCommand) -> anyhow::Result<()> {
                 format!("node {id} is removed; stop it, and never use its id again\n")
             })
         }
-        ClusterCommand::Time { action: None, access } => {
+        ClusterCommand::Time { action: None, access, .. } => {
             show(access, &connect(access, TIMEOUT)?.get("/api/v2/cluster/time").await?, time_text)
         }
-        ClusterCommand::Time { action: Some(_), access } => {
+        ClusterCommand::Time { action: Some(TimeAction::Confirm), access, .. } => {
             show(access, &change(access, Method::POST, "/api/v2/cluster/time/confirm", None).await?, time_text)
+        }
+        ClusterCommand::Time { action: Some(TimeAction::Return), yes: false, access } => {
+            show(access, &connect(access, TIMEOUT)?.get("/api/v2/cluster/time/return").await?, preview_text)?;
+            bail!("nothing was changed: if the right time is as shown, repeat the command with --yes")
+        }
+        ClusterCommand::Time { action: Some(TimeAction::Return), yes: true, access } => {
+            show(access, &change(access, Method::POST, "/api/v2/cluster/time/return", None).await?, returned_text)
         }
         ClusterCommand::Upgrade(args) => upgrade::upgrade(args).await,
         ClusterCommand::Transfer { to, access } => {

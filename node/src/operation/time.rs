@@ -1,10 +1,11 @@
 //! The text of `agora cluster time`.
 
-use agora_api::responses::{ShopTime, TimeState};
+use agora_api::responses::{PostdatedList, ShopTime, TimeReturnPlan, TimeState};
 
 use crate::recovery::restore;
 
 const CONFIRM: &str = "`agora cluster time confirm`";
+const RETURN: &str = "`agora cluster time return`";
 const WAITING: &str = "the time is in doubt: the shop sells, but expiry, payouts, invoices and deletions wait\n";
 
 pub fn time_text(time: &ShopTime) -> String {
@@ -28,19 +29,49 @@ fn advice(time: &ShopTime) -> String {
         ),
         TimeState::ClockBehind => format!(
             "if the clocks are wrong, set them\n\
-             if they are right, {CONFIRM} lets the waiting work continue by the shop's time, which is too early"
+             if they are right, the shop has followed a wrong one: {RETURN} sets it back"
         ),
         TimeState::ClockWrong => {
             "a witness contradicts the clocks, and the shop keeps the right time: repair NTP".to_owned()
         }
-        TimeState::ShopAhead if time.in_doubt => format!(
-            "the shop has followed a wrong clock, so its time runs at half speed until it is right\n\
-             {CONFIRM} lets the waiting work continue by that time, which is too early"
-        ),
-        TimeState::ShopAhead => "the shop's time runs at half speed until it is right".to_owned(),
+        TimeState::ShopAhead => format!("the shop has followed a wrong clock: {RETURN} sets it back"),
         TimeState::UnwitnessedLeap => format!(
             "the shop has followed its clocks by more than a day without a witness, and waits until {end}\n\
              if they are right, {CONFIRM} ends the wait"
         ),
     }
+}
+
+pub fn preview_text(plan: &TimeReturnPlan) -> String {
+    let shop = restore::time_text(plan.from.ms());
+    let right = restore::time_text(plan.to.ms());
+    let ended = "a return loses no order; whoever has signed in by the wrong time signs in again";
+    format!("shop        {shop}\nright time  {right}\n\n{ended}\n{}", left_text(plan))
+}
+
+pub fn returned_text(plan: &TimeReturnPlan) -> String {
+    let polls = "programs that poll by id or by `updated_gte` must reset their position; the change feed continues";
+    format!("the shop's time is {} again\n{polls}\n{}", restore::time_text(plan.to.ms()), left_text(plan))
+}
+
+fn left_text(plan: &TimeReturnPlan) -> String {
+    let lists = [
+        (&plan.orders, "orders that keep their wrong date, and that reports count today"),
+        (&plan.unpaid_orders, "unpaid ones, which expire late: cancel them when their time to pay is over"),
+        (&plan.cancelled_orders, "orders that have expired too early: tell their buyers"),
+        (&plan.invoices, "invoices with a wrong date: correct them by credit notes"),
+    ];
+    let mut text = String::from_iter(lists.map(|(list, meaning)| list_text(list, meaning)));
+    if !plan.is_complete {
+        text.push_str("\nthere may be more: only the first events of that time were read\n");
+    }
+    text
+}
+
+fn list_text(list: &PostdatedList, meaning: &str) -> String {
+    if list.count == 0 {
+        return String::new();
+    }
+    let rest = if list.count > list.numbers.len() as u64 { ", …" } else { "" };
+    format!("\n{meaning} ({})\n  {}{rest}\n", list.count, list.numbers.join(", "))
 }

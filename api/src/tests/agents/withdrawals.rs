@@ -6,12 +6,13 @@ use agora_domain::{
     agents::PayoutGuard,
     document::{DocumentBody, DocumentOperation, DocumentRequest},
     people::{Actor, Requester},
+    time::DAY_MS,
 };
 use futures_util::future::join_all;
 use tokio::time::Instant;
 
 use super::*;
-use crate::tests::{keys::change_key, rules::check_fields};
+use crate::tests::{keys::change_key, reconciliations::shiftable_world, rules::check_fields};
 
 const WITHDRAWALS: &str = "/api/v2/withdrawals";
 const CARD: &str = "6222020200112233445";
@@ -25,7 +26,10 @@ struct Desk {
 
 impl Desk {
     async fn start(rules: Value, available_minor: i64) -> Self {
-        let bench = Bench::start().await;
+        Self::of(Bench::start().await, rules, available_minor).await
+    }
+
+    async fn of(bench: Bench, rules: Value, available_minor: i64) -> Self {
         let zone = format!("Etc/GMT{:+}", bench.state.shop.wall_ms() / 3_600_000 % 24 - 12);
         let desk = Self { agent: signed_in_agent(&bench, "mei", json!({})).await, bench, zone };
         desk.configure(Method::PATCH, "settings", json!({"time_zone": desk.zone})).await;
@@ -447,6 +451,20 @@ async fn a_statement_adds_up_on_every_page_and_in_its_files() {
     assert!(lines[6].contains(",ADJUSTED,-0.50,-0.50,2.50,") && lines[6].contains("'=1+1"), "{}", lines[6]);
     assert!(lines[8].contains(" 23:59:59,") && lines[8].contains(",CLOSING,,,2.50,"), "{}", lines[8]);
     assert!(desk.bench.send(statement("format=xlsx")).await.body.starts_with(b"PK"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_statement_has_postdated_entries_in_the_month_of_the_return() {
+    let (world, clock) = shiftable_world();
+    let desk = Desk::of(Bench::in_world(ApiConfig::default(), world).await, json!({}), 100).await;
+    clock.leap(&desk.bench, 40 * DAY_MS).await;
+    desk.bench.write(desk.adjustment(20, "Postdated")).await.expect(200);
+    desk.bench.return_time(&clock, 40 * DAY_MS).await;
+    desk.bench.write(desk.adjustment(3, "New")).await.expect(200);
+
+    let statement = desk.read(get(&desk.agent.path("/statement"))).await;
+    let changes = Vec::from_iter(statement["data"].as_array().unwrap().iter().map(|entry| minor(&entry["change"])));
+    assert_eq!((changes, minor(&statement["closing"])), (vec![100, 20, 3], 123));
 }
 
 #[tokio::test(flavor = "multi_thread")]

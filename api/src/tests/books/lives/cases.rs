@@ -76,7 +76,7 @@ impl RandomShop {
         let path = self.request_case(order, kind, units).await?;
         let approved = self.attempt(&format!("{path}/approve"), json!({})).await?;
         if approved["status"] == "AWAITING_RETURN" && is_first(order) {
-            let days = (time_of(&approved["deadline"]).unwrap() - order.created_ms()) / DAY_MS;
+            let days = (time_of(&approved["deadline"]).unwrap() - self.placed_ms(order)) / DAY_MS;
             assert!(days >= life.agreed_days, "the buyer has only {days} days to send the goods");
         }
         self.inspect(order, &path).await

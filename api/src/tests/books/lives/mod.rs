@@ -16,6 +16,7 @@
 //! Seeds from 10,000 are shops with a tax policy, whose buyers `markets` draws.
 //! In every third shop, each order has a SKU in two lines, one of them engraved for a surcharge. Half of
 //! these shops add a fee for it.
+//! Every fourth shop opens with a clock that is 40 days ahead, and its time returns between two steps.
 //!
 //! Some seeds also open the shop of `limits`, in which staff and agents meet the defaults of the setup, and that of
 //! `errands`, in which money and stock move outside the life of an order. They also try the laws of `codes` and
@@ -134,6 +135,11 @@ impl RandomShop {
 
     fn rows(&self) -> ReadView {
         self.bench.state.shop.read_local().unwrap()
+    }
+
+    /// A postdated order counts as placed at the return of the time.
+    fn placed_ms(&self, order: &Order) -> i64 {
+        self.rows().time_returns().unwrap().entry_ms(order.steps[0].index, order.created_ms())
     }
 
     /// Returns the purchase that has an order: the first order, then its replacements and additions.

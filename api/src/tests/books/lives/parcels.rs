@@ -8,7 +8,11 @@ impl RandomShop {
     pub(super) async fn ship(&self, life: &Life, order: &Order) -> Option<Value> {
         let shipped = self.act(order, "ship", json!({})).await?;
         if let Some(confirm_ms) = time_of(&shipped["deadlines"]["confirm_at"]).filter(|_| is_first(order)) {
-            assert_eq!((confirm_ms - order.created_ms()) / DAY_MS, life.agreed_days, "the order has lost its deadline");
+            assert_eq!(
+                (confirm_ms - self.placed_ms(order)) / DAY_MS,
+                life.agreed_days,
+                "the order has lost its deadline"
+            );
         }
         self.check_quantity_price(&self.rows().order(order.id).unwrap()?).await;
         Some(shipped)

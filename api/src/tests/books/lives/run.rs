@@ -2,7 +2,10 @@
 
 use std::{ops::Range, panic::catch_unwind, sync::Mutex, thread};
 
+use agora_domain::time::DAY_MS;
+
 use super::{Action::*, *};
+use crate::tests::reconciliations::with_shiftable_clock;
 
 const THREADS: usize = 2;
 const STACK_BYTES: usize = 16 << 20;
@@ -38,6 +41,7 @@ const CARD_OPENINGS: [&[Action]; 5] = [
     &[Pay, SpendCard, LoseSpentCard],
 ];
 const RANDOM_STEPS: usize = 10;
+const AHEAD_MS: i64 = 40 * DAY_MS;
 
 static GIVEN_SEEDS: LazyLock<Option<Range<u64>>> = LazyLock::new(|| {
     let given = std::env::var("AGORA_SEED").ok()?;
@@ -102,11 +106,15 @@ impl RandomShop {
 
 /// Returns the number of steps, and the actions and requests that have succeeded.
 async fn live(seed: u64) -> (u64, BTreeSet<String>) {
+    let (world, clock) = with_shiftable_clock(pausable_world());
+    let mut return_step = (seed % 4 == 3).then_some(5 + seed * 7 % 40);
+    clock.skip(return_step.map_or(0, |_| AHEAD_MS));
+
     let (bench, mut old_order) = if seed % 8 == 5 && seed < markets::FIRST_SEED {
         let (bench, order) = Box::pin(old_order::upgraded_shop()).await;
         (bench, Some(order))
     } else {
-        (paused_bench().await, None)
+        (Bench::in_world(with_vies(ApiConfig::default()), world).await, None)
     };
     let shop = Box::pin(RandomShop::open(bench, seed)).await;
     let mut reported = laws::ReportedSales::default();
@@ -123,6 +131,9 @@ async fn live(seed: u64) -> (u64, BTreeSet<String>) {
         for number in 0..opening.len() + RANDOM_STEPS {
             if shop.below(2) == 0 {
                 shop.change_rule().await;
+            }
+            if return_step.take_if(|step| *step <= steps).is_some() {
+                shop.bench.return_time(&clock, AHEAD_MS).await;
             }
             let (action, at, order) = match opening.get(number) {
                 Some(action) => (*action, 0, shop.orders(lives[0].first).remove(0)),

@@ -1,15 +1,16 @@
-//! `/cluster/time`: whether the shop's time is in doubt, and an operator's word that the clocks are right.
+//! `/cluster/time`: whether the shop's time is in doubt, and what an operator can do about it.
 
 mod job;
+mod postdated;
 mod record;
 mod witnesses;
 
 use std::{sync::Arc, time::Duration};
 
-use agora_actors::{Consistency, ReadError};
+use agora_actors::ReadError;
 use agora_api_base::{
     access::auth::Access,
-    endpoint::{Call, Endpoint, NoBody},
+    endpoint::{Call, Endpoint, NoBody, OptionalBody},
     prometheus::MetricsPage,
     response::{
         problem::{ApiResult, Code, Problem},
@@ -20,8 +21,9 @@ use agora_api_base::{
 use agora_domain::{
     document::GUARDS_LEVEL,
     people::Permission,
-    time::Timestamp,
+    time::{MINUTE_MS, Timestamp},
     time_leaps::{TimeLeap, TimeVoucher},
+    time_returns::TimeReturn,
 };
 use agora_raft::{ClockGap, GapState, TimeEvidence};
 use agora_storage::codec;
@@ -30,11 +32,26 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep};
 
-/// The leader's service that returns its gap. A query has the time of the clocks that an operator confirms, if any.
+pub use self::postdated::{PostdatedList, TimeReturnPlan};
+
+/// The leader's service that takes a [`TimeQuery`], and returns its log time and its gap.
 const SERVICE: &str = "time";
 const LEADER_TIMEOUT: Duration = Duration::from_secs(3);
 /// Interval between two questions to a leader whose time is leaping.
 const SETTLING_INTERVAL: Duration = Duration::from_millis(50);
+/// Maximum time until a return must be in the rows.
+const RETURN_TIMEOUT: Duration = Duration::from_secs(8);
+/// Maximum difference between the time that an operator has seen and that to which the shop returns.
+const PREVIEW_VALID_MS: i64 = 15 * MINUTE_MS;
+/// Maximum number of returns in the life of a shop. Each list of documents passes through all of them.
+const RETURNS_MAX: usize = 100;
+
+#[derive(Clone, Copy, Serialize, Deserialize)]
+enum TimeQuery {
+    Read,
+    Confirm { clock_ms: i64 },
+    Return { to_ms: i64 },
+}
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -43,7 +60,13 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Returns the shop's time beside that of its clocks, and whether it is in doubt."),
         Endpoint::act(Method::POST, "/api/v2/cluster/time/confirm", "confirmShopTime", confirm)
             .needs(Permission::ClusterWrite)
-            .about("Confirms that the clocks are right, which ends a doubt. A leap of the time cannot be undone."),
+            .about("Confirms that the clocks are right, which ends a doubt. What then expires stays expired."),
+        Endpoint::get("/api/v2/cluster/time/return", Access::Admin, "previewTimeReturn", preview_return)
+            .needs(Permission::ClusterRead)
+            .about("Lists what a shop whose time is ahead has done by that time, and changes nothing."),
+        Endpoint::act(Method::POST, "/api/v2/cluster/time/return", "returnShopTime", return_time)
+            .needs(Permission::ClusterWrite)
+            .about("Sets back the time of a shop that is ahead. No order is lost, and sessions of that time end."),
     ]
 }
 
@@ -51,8 +74,10 @@ pub fn start(api: &ApiState) {
     let journal = api.shop.cluster().journal().clone();
     let service = move |query: &[u8], log_ms: i64| {
         journal.reign()?;
-        if let Some(clock_ms) = codec::decode::<Option<i64>>(query).ok()? {
-            journal.weigh(clock_ms, TimeEvidence::Confirmation);
+        match codec::decode(query).ok()? {
+            TimeQuery::Read => {}
+            TimeQuery::Confirm { clock_ms } => journal.weigh(clock_ms, TimeEvidence::Confirmation),
+            TimeQuery::Return { to_ms } => journal.return_time(to_ms),
         }
         Some(codec::encode(&(log_ms, journal.clock_gap())))
     };
@@ -82,11 +107,30 @@ pub struct ShopTime {
     pub witnesses: Vec<String>,
     /// The latest leaps of the shop's time after a doubt, the oldest first.
     pub leaps: Vec<TimeLeap>,
+    /// Each time that the shop's time was set back, the oldest first.
+    pub returns: Vec<PastReturn>,
+}
+
+#[derive(Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
+pub struct PastReturn {
+    /// Entries before this log index that are later than `to` are postdated.
+    pub index: u64,
+    /// The shop's time before the return.
+    pub from: Timestamp,
+    /// The shop's time after the return.
+    pub to: Timestamp,
+}
+
+impl From<&TimeReturn> for PastReturn {
+    fn from(one: &TimeReturn) -> Self {
+        Self { index: one.index, from: Timestamp::clamped(one.from_ms), to: Timestamp::clamped(one.to_ms) }
+    }
 }
 
 /// `AGREED`: the shop follows its clocks. `CLOCK_AHEAD` and `CLOCK_BEHIND`: they differ from it by more than 15
 /// minutes, and no witness has responded. `CLOCK_WRONG`: a witness agrees with the shop. `SHOP_AHEAD`: the shop has
-/// followed a wrong clock, and its time runs at half speed. `UNWITNESSED_LEAP`: it has leapt by more than a day
+/// followed a wrong clock, and its time runs at half speed until it returns. `UNWITNESSED_LEAP`: it has leapt by more than a day
 /// without evidence.
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
@@ -104,6 +148,7 @@ impl TimeState {
     fn of(gap: ClockGap) -> Self {
         match gap.state {
             GapState::Overruled => Self::ClockWrong,
+            GapState::Closing if gap.return_ms().is_some() => Self::ShopAhead,
             GapState::Held | GapState::Closing if gap.is_clock_ahead() => Self::ClockAhead,
             GapState::Held => Self::ClockBehind,
             GapState::Closing | GapState::Accepted => Self::ShopAhead,
@@ -112,14 +157,14 @@ impl TimeState {
 }
 
 /// Returns the leader's log time and gap.
-async fn ask_leader(api: &ApiState, confirmed_ms: Option<i64>) -> ApiResult<(i64, Option<ClockGap>)> {
+async fn ask_leader(api: &ApiState, query: TimeQuery) -> ApiResult<(i64, Option<ClockGap>)> {
     if api.shop.cluster().journal().feature_level() < GUARDS_LEVEL {
         return Ok((api.shop.now_ms(), None));
     }
 
     let deadline = Instant::now() + LEADER_TIMEOUT;
     loop {
-        match api.shop.ask_leader(SERVICE, &codec::encode(&confirmed_ms), deadline).await {
+        match api.shop.ask_leader(SERVICE, &codec::encode(&query), deadline).await {
             // A leap begins a new epoch.
             Err(ReadError::NoLeader) if Instant::now() < deadline => sleep(SETTLING_INTERVAL).await,
             reply => return Ok(codec::decode(&reply?)?),
@@ -128,8 +173,9 @@ async fn ask_leader(api: &ApiState, confirmed_ms: Option<i64>) -> ApiResult<(i64
 }
 
 async fn shop_time(api: &ApiState) -> ApiResult<ShopTime> {
-    let (log_ms, gap) = ask_leader(api, None).await?;
-    let leaps = record::load(api, Consistency::Linearizable).await?.content;
+    let (log_ms, gap) = ask_leader(api, TimeQuery::Read).await?;
+    let view = record::latest_rows(api).await?;
+    let leaps = record::load(&view)?.content;
 
     let doubted_until_ms = leaps.doubted_until_ms(log_ms);
     let (state, ends_ms) = match gap {
@@ -147,6 +193,7 @@ async fn shop_time(api: &ApiState) -> ApiResult<ShopTime> {
         doubt_ends_at: ends_ms.map(Timestamp::clamped),
         witnesses: witnesses::of_shop(api).into_iter().map(|witness| witness.origin).collect(),
         leaps: leaps.leaps,
+        returns: view.time_returns()?.0.iter().map(PastReturn::from).collect(),
     })
 }
 
@@ -156,14 +203,14 @@ async fn read(call: Call) -> ApiResult<Json<ShopTime>> {
 
 async fn confirm(call: Call, _: NoBody) -> ApiResult<Json<ShopTime>> {
     let api = &call.api;
-    match ask_leader(api, None).await? {
+    match ask_leader(api, TimeQuery::Read).await? {
         (_, Some(gap)) if gap.state == GapState::Overruled => {
             let detail = "a witness contradicts the clocks, and the shop keeps the right time: repair NTP";
             return Err(Problem::new(Code::InvalidTransition, detail));
         }
         (_, Some(gap)) => {
             record::leap(api, gap, gap.clock_ms, Some(TimeVoucher::Operator)).await?;
-            ask_leader(api, Some(gap.clock_ms)).await?;
+            ask_leader(api, TimeQuery::Confirm { clock_ms: gap.clock_ms }).await?;
         }
         (log_ms, None) => record::vouch(api, log_ms, TimeVoucher::Operator).await?,
     }
@@ -176,4 +223,67 @@ async fn confirm(call: Call, _: NoBody) -> ApiResult<Json<ShopTime>> {
         }
         sleep(SETTLING_INTERVAL).await;
     }
+}
+
+/// Returns the plan, and the number of earlier returns.
+async fn plan_return(api: &ApiState) -> ApiResult<(TimeReturnPlan, usize)> {
+    let refused = |detail: &'static str| Err(Problem::new(Code::InvalidTransition, detail));
+    if api.shop.cluster().journal().feature_level() < GUARDS_LEVEL {
+        return refused("the time can return only after a finished upgrade: run `agora upgrade --finish` first");
+    }
+    let (log_ms, gap) = ask_leader(api, TimeQuery::Read).await?;
+    let Some(to_ms) = gap.and_then(|gap| gap.return_ms()) else {
+        return refused("the shop is not ahead of the right time by more than 15 minutes: see `agora cluster time`");
+    };
+
+    let view = record::latest_rows(api).await?;
+    let earlier = view.time_returns()?.0.len();
+    if earlier >= RETURNS_MAX {
+        return refused("the time of this shop has returned too often: repair NTP, and let it slow down");
+    }
+    let plan = api.shop.run_blocking(move || TimeReturnPlan::read(&view, log_ms, to_ms));
+    Ok((plan.await.map_err(Problem::storage)??, earlier))
+}
+
+async fn preview_return(call: Call) -> ApiResult<Json<TimeReturnPlan>> {
+    Ok(Json::new(&plan_return(&call.api).await?.0))
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct ReturnShopTime {
+    /// The right time as a preview has shown it. If the shop would return to one that is more than 15 minutes from it,
+    /// nothing changes.
+    to: Option<Timestamp>,
+}
+
+async fn return_time(call: Call, OptionalBody(body): OptionalBody<ReturnShopTime>) -> ApiResult<Json<TimeReturnPlan>> {
+    let api = &call.api;
+    let (plan, earlier) = plan_return(api).await?;
+    if body.to.is_some_and(|seen| (plan.to.ms() - seen.ms()).abs() > PREVIEW_VALID_MS) {
+        return Err(Problem::new(
+            Code::InvalidTransition,
+            "the clock is no longer as the preview has shown it: look again",
+        ));
+    }
+
+    record::forget_leaps_after(api, plan.to.ms()).await?;
+    await_return(api, plan.to.ms(), earlier).await.map_err(Problem::after_write)?;
+    tracing::warn!(event = "time_returned", from = %plan.from, to = %plan.to, "an operator has set the time back");
+    // This waits for an epoch, so that the next request finds one.
+    let _ = ask_leader(api, TimeQuery::Read).await;
+    Ok(Json::new(&plan))
+}
+
+async fn await_return(api: &ApiState, to_ms: i64, earlier: usize) -> ApiResult<()> {
+    ask_leader(api, TimeQuery::Return { to_ms }).await?;
+    let deadline = Instant::now() + RETURN_TIMEOUT;
+    while api.shop.read_local()?.time_returns()?.0.len() == earlier {
+        if Instant::now() >= deadline {
+            let detail = "the leader or its clock has changed: see `agora cluster time`, and try again";
+            return Err(Problem::new(Code::NoLeader, detail));
+        }
+        sleep(SETTLING_INTERVAL).await;
+    }
+    Ok(())
 }

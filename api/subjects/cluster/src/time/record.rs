@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use agora_actors::Consistency;
+use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
     access::identity::read,
     documents::own_writes::{accepted, write_once},
@@ -19,8 +19,12 @@ use tokio::time::Instant;
 
 const WRITE_TIMEOUT: Duration = Duration::from_secs(5);
 
-pub async fn load(api: &ApiState, consistency: Consistency) -> ApiResult<Stored<TimeLeaps>> {
-    Ok(read(api, consistency, None).await?.stored_or(TimeLeaps::KIND.only_id(), TimeLeaps::default)?)
+pub async fn latest_rows(api: &ApiState) -> ApiResult<ReadView> {
+    read(api, Consistency::Linearizable, None).await
+}
+
+pub fn load(view: &ReadView) -> ApiResult<Stored<TimeLeaps>> {
+    Ok(view.stored_or(TimeLeaps::KIND.only_id(), TimeLeaps::default)?)
 }
 
 /// Records that log time is about to leap to `to_ms`, if that is far ahead of it.
@@ -48,8 +52,13 @@ pub async fn vouch(api: &ApiState, now_ms: i64, voucher: TimeVoucher) -> ApiResu
     change(api, vouch).await
 }
 
+/// Removes the leaps that a return undoes. They would count again when the right time reaches them.
+pub async fn forget_leaps_after(api: &ApiState, time_ms: i64) -> ApiResult<()> {
+    change(api, |leaps| leaps.leaps.retain(|leap| leap.to.ms() <= time_ms)).await
+}
+
 async fn change(api: &ApiState, edit: impl FnOnce(&mut TimeLeaps)) -> ApiResult<()> {
-    let stored = load(api, Consistency::Linearizable).await?;
+    let stored = load(&latest_rows(api).await?)?;
     let mut next = stored.content.clone();
     edit(&mut next);
     if next == stored.content {
