@@ -29,6 +29,7 @@ pub mod prometheus;
 pub mod recovery;
 pub mod request;
 pub mod response;
+pub mod service_record;
 pub mod shared;
 pub mod slots;
 pub mod state;

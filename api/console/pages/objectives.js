@@ -7,6 +7,7 @@ import { html } from '../../browser/lib/ui.js';
 import { Badge, Icon, statusBadge, Time } from '../../browser/components/basic.js';
 import { Card, Figure, Meter, Page, UnloadedCard } from '../components/page.js';
 import { Empty } from '../components/state.js';
+import { StatusUpdates } from './status-updates.js';
 
 /** @typedef {import('../../browser/types').Objectives} Report */
 
@@ -75,7 +76,9 @@ export default function Objectives() {
               </div>
             <//>
           `)}
+          <${Work} report=${report} />
         </div>
+        <${StatusUpdates} />
         <${Outages} report=${report} />
         <${Deployments} report=${report} />
       `}
@@ -86,6 +89,8 @@ export default function Objectives() {
 /** @param {{ report: Report }} props */
 function Reliability({ report }) {
   const { failures, mtbf_seconds: between, mttr_seconds: recovery } = report.reliability;
+  const { detected_failures: detected, mttd_seconds: detection, mtta_seconds: acknowledgement } = report.reliability;
+  const { count, successful, undone } = report.deployment_rates;
   const [latest] = report.deployments;
 
   return html`
@@ -95,11 +100,51 @@ function Reliability({ report }) {
       <${Figure} name="MTTR" value=${recovery === null ? '–' : duration(recovery)} note=${t('Mean time to recovery')} />
       <${Figure} name=${t('Latest deployment')} value=${latest?.version ?? '–'} note=${latest && time(latest.started_at)} />
     </div>
+    ${(failures > 0 || acknowledgement !== null || count > 0) && html`
+      <div class="figures">
+        <${Figure}
+          name=${t('Time to detect')}
+          value=${detection === null ? '–' : duration(detection)}
+          note=${t('Failures with an alert: {detected} of {failures}', {
+            detected: number(detected),
+            failures: number(failures),
+          })}
+        />
+        <${Figure}
+          name=${t('Time to acknowledge')}
+          value=${acknowledgement === null ? '–' : duration(acknowledgement)}
+          note=${t('Mean of the urgent alerts')}
+        />
+        <${Figure}
+          name=${t('Successful deployments')}
+          value=${successful === null ? '–' : share(successful)}
+          note=${t('Deployments in 30 days: {count}', { count: number(count) })}
+        />
+        <${Figure} name=${t('Undone deployments')} value=${undone === null ? '–' : share(undone)} />
+      </div>
+    `}
   `;
 }
 
-/** @param {{ of: import('../../browser/types').Objective }} props */
-function Objective({ of }) {
+/** @param {{ report: Report }} props */
+function Work({ report }) {
+  const names = { jobs: t('Calls to other services'), events: t('Events for webhooks') };
+  const used = report.work.filter(one => one.objective.total > 0);
+  return (
+    used.length > 0 && html`
+      <${Card} title=${t('Background work')}>
+        <div class="stack">
+          ${used.map(one => html`
+            <${Objective} of=${one.objective} name=${names[one.name]} />
+          `)}
+        </div>
+      <//>
+    `
+  );
+}
+
+/** @param {{ of: import('../../browser/types').Objective, name?: string }} props */
+function Objective({ of, name }) {
   const names = {
     availability: t('Uptime'),
     errors: t('Without error'),
@@ -112,7 +157,7 @@ function Objective({ of }) {
   const text = isMissed ? t('Target missed: {used} affected, {budget} allowed', use) : t('Budget used: {used} of {budget}', use);
   return html`
     <div class="objective">
-      <span>${names[of.name]}</span>
+      <span>${name ?? names[of.name]}</span>
       <b>${of.achieved === null ? '–' : share(of.achieved)}</b>
       <${Meter} part=${1 - of.budget_remaining} tone=${isMissed ? 'bad' : of.budget_remaining < LOW ? 'warn' : 'good'} />
       <small>${text}</small>

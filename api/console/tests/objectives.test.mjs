@@ -25,6 +25,9 @@ test('an owner sees the time to recovery and a rollback', async () => {
   await page.route('**/api/v2/cluster/objectives', async route => {
     const report = await (await route.fetch()).json();
     report.reliability = { failures: 2, mtbf_seconds: 1_296_000, mttr_seconds: 90 };
+    Object.assign(report.reliability, { detected_failures: 1, mttd_seconds: 12, mtta_seconds: 240 });
+    report.deployment_rates = { count: 4, successful: 0.75, undone: 0.25 };
+    Object.assign(report.work[1].objective, { total: 5000, bad: 2, budget: 5, achieved: 0.9996, budget_remaining: 0.6 });
     report.deployments.unshift({ ...report.deployments[0], version: '0.9.0', previous_version: '0.9.1', is_rollback: true });
     await route.fulfill({ json: report });
   });
@@ -32,23 +35,31 @@ test('an owner sees the time to recovery and a rollback', async () => {
   await open('/objectives');
 
   await page.locator('.figure', { hasText: 'MTTR' }).getByText('1.5 min').waitFor();
+  await page.locator('.figure', { hasText: 'Undone deployments' }).getByText('25%').waitFor();
+  await page.getByRole('region', { name: 'Background work' }).getByText('Budget used: 2 of 5').waitFor();
   await page.getByRole('row', { name: '0.9.1 → 0.9.0 Rollback' }).waitFor();
   await assertAccessible('/objectives');
   await page.unrouteAll({ behavior: 'wait' });
 });
 
+async function visitAsAdministrator(name) {
+  await signInApi();
+  const email = `${name}-${run}@example.com`;
+  const { password } = await api('POST', '/staff', { email, name: 'Admin', role: 'CLUSTER_ADMIN' });
+  await visit(PHONE);
+  await signIn(email, password);
+}
+
 test('an administrator confirms a clock that is a week ahead of the shop', async () => {
   const times = { shop_at: '2027-03-01T09:12:40Z', clock_at: '2027-03-08T09:12:40Z', doubt_ends_at: '2027-03-08T09:21:55Z' };
   let isConfirmed = false;
-  await signInApi();
-  const email = `clock-${run}@example.com`;
-  const { password } = await api('POST', '/staff', { email, name: 'Admin', role: 'CLUSTER_ADMIN' });
-  await visit(PHONE);
+  await visitAsAdministrator('clock');
   page.on('request', request => (isConfirmed ||= request.url().endsWith('/cluster/time/confirm')));
   await page.route('**/api/v2/cluster/time', route =>
-    isConfirmed ? route.continue() : route.fulfill({ json: { state: 'CLOCK_AHEAD', in_doubt: true, witnesses: [], leaps: [], ...times } }),
+    isConfirmed
+      ? route.continue()
+      : route.fulfill({ json: { state: 'CLOCK_AHEAD', in_doubt: true, witnesses: [], leaps: [], ...times } }),
   );
-  await signIn(email, password);
   await open('/cluster');
 
   const notice = page.getByText('deadlines, payouts and invoices wait');
@@ -58,4 +69,49 @@ test('an administrator confirms a clock that is a week ahead of the shop', async
   await page.getByRole('dialog').getByRole('button', { name: 'Confirm the time' }).click();
   await notice.waitFor({ state: 'detached' });
   await page.unrouteAll({ behavior: 'wait' });
+});
+
+test('an administrator sees what a return of the time leaves, and sets the shop back', async () => {
+  const [from, to] = ['2027-04-10T09:12:40Z', '2027-03-01T09:12:40Z'];
+  const listed = (...numbers) => ({ count: numbers.length, numbers });
+  const lists = { orders: listed('1043'), unpaid_orders: listed('1043'), cancelled_orders: listed('1039'), invoices: listed() };
+  const ahead = { state: 'SHOP_AHEAD', in_doubt: false, witnesses: [], leaps: [], returns: [], shop_at: from, clock_at: to };
+  let hasReturned = false;
+  await visitAsAdministrator('return');
+  await page.route('**/api/v2/cluster/time', route => (hasReturned ? route.continue() : route.fulfill({ json: ahead })));
+  await page.route('**/api/v2/cluster/time/return', route => {
+    hasReturned = route.request().method() === 'POST';
+    return route.fulfill({ json: { from, to, ...lists, is_complete: true } });
+  });
+  await open('/cluster');
+
+  await page.getByRole('button', { name: 'The clock is right' }).click();
+  const dialog = page.getByRole('dialog');
+  await dialog.getByText('1039').waitFor();
+  await assertAccessible('/cluster');
+  await dialog.getByRole('button', { name: 'Set the shop back' }).click();
+  await page.getByText('The shop is ahead of the right time').waitFor({ state: 'detached' });
+  await page.unrouteAll({ behavior: 'wait' });
+});
+
+test('an owner tells buyers about a problem, and that it is over', async () => {
+  await visit(PHONE);
+  await signIn();
+  await open('/objectives');
+  const dialog = page.getByRole('dialog');
+  await page.getByRole('button', { name: 'Write an update' }).click();
+  await dialog.getByLabel('Title', { exact: true }).fill(`Cards fail ${run}`);
+  await assertAccessible('/objectives');
+  await dialog.getByRole('button', { name: 'Publish' }).click();
+
+  const row = page.locator('.line', { hasText: `Cards fail ${run}` });
+  await row.getByText('Ongoing').waitFor();
+  await row.getByRole('button', { name: 'Edit' }).click();
+  await dialog.getByLabel('The problem continues').uncheck();
+  await dialog.getByRole('button', { name: 'Save' }).click();
+  await row.getByText('Ongoing').waitFor({ state: 'detached' });
+
+  await visit(PHONE, '/-/status?lang=en');
+  await page.getByRole('heading', { name: `Cards fail ${run}` }).waitFor();
+  await assertAccessible('/-/status');
 });

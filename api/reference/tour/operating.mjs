@@ -59,6 +59,9 @@ export async function cluster(tour) {
   tour.examples.getNodeLog.response = { ...log, lines: log.lines.slice(0, 2) };
   const silence = { rules: ['NodeLost'], label: 'node=2', duration: '2h', reason: 'A new disk' };
   await tour.create('createAlertSilence', 'alert_silence_id', silence);
+  const update = { title: 'Card payments are failing', text: 'Our provider has an outage. Transfers work.', is_ongoing: true };
+  await tour.create('createStatusUpdate', 'status_update_id', update);
+  await tour.call('changeStatusUpdate', { is_ongoing: false });
   await tour.call('replaceAlertRouting', { disabled_rules: ['AccessChanged'] });
   const rules = await tour.call('listAlertRules');
   tour.examples.listAlertRules.response = { data: rules.data.slice(0, 2) };
@@ -69,6 +72,7 @@ export async function cluster(tour) {
   tour.describe('sendTestAlert', { response: { receivers: [{ id: 'pagerduty', name: 'PagerDuty', last_error: null }] } });
   await tour.readTheRest();
   await tour.call('deleteAlertSilence');
+  await tour.call('deleteStatusUpdate');
   await tour.call('verifyBackup');
   await tour.call('setBackupSchedule', { keep_days: 60 });
   await tour.call('setFeedRetention', { keep: '90d' });
@@ -115,6 +119,18 @@ export async function cluster(tour) {
   await tour.call('getReachability');
   await tour.call('getShopTime');
   await tour.call('confirmShopTime');
+  const listed = (/** @type {string[]} */ ...numbers) => ({ count: numbers.length, numbers });
+  const postdated = {
+    from: '2027-04-10T09:40:12.000Z',
+    to: '2027-03-01T09:40:12.000Z',
+    orders: listed('1042', '1043'),
+    unpaid_orders: listed('1043'),
+    cancelled_orders: listed('1039'),
+    invoices: listed('INV-2027-00031'),
+    is_complete: true,
+  };
+  tour.describe('previewTimeReturn', { response: postdated });
+  tour.describe('returnShopTime', { response: postdated });
   const bucket = { endpoint: 'http://localhost:9000', region: 'us-east-1', bucket: 'shop-backups', key_id: 'shop' };
   tour.describe('setBackupBucket', { body: { ...bucket, secret: 'not a real key' }, response: { has_new_key: false } });
   tour.describe('renewPublicCertificate', {

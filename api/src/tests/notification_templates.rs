@@ -53,7 +53,7 @@ async fn a_template_replaces_its_default_until_it_is_deleted() {
     bench.write(versioned(Method::DELETE, 2)).await.expect(200);
     assert_eq!(subject("en").await, english);
     bench.write(versioned(Method::PUT, 0).json(&own("Back"))).await.problem(404, "NOT_FOUND");
-    assert_eq!(bench.send(get(TEMPLATES)).await.expect(200)["data"].as_array().unwrap().len(), 150);
+    assert_eq!(bench.send(get(TEMPLATES)).await.expect(200)["data"].as_array().unwrap().len(), 156);
     bench.send(get(&format!("{TEMPLATES}?language=sv"))).await.expect(400);
 }
 

@@ -96,3 +96,30 @@ async fn the_status_page_yields_its_short_address_to_the_merchant() {
     assert_eq!(load(&bench, Method::GET, "/status", &[]).await.header("location"), Some("/account"));
     assert!(status_page(&bench, "/-/status").await.contains("<h1>Shop status</h1>"));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_status_is_disrupted_until_staff_write_that_the_problem_is_over() {
+    let bench = Bench::start().await;
+    let publish = async |update: Value| bench.write(post("/api/v2/cluster/status-updates", update)).await;
+    bench.until(STATUS, |status| status["status"] == "operational").await;
+    for wrong in [json!({"title": ""}), json!({"title": "Down", "translations": {"xx": {"title": "?"}}})] {
+        publish(wrong).await.expect(400);
+    }
+
+    let german = json!({"de": {"title": "Karten gestört"}});
+    publish(
+        json!({"title": "Cards <b>fail</b>", "text": "Transfers work.", "is_ongoing": true, "translations": german}),
+    )
+    .await
+    .expect(201);
+    let page = status_page(&bench, "/status").await;
+    assert!(page.contains("Some services are disrupted.") && page.contains("Cards &lt;b&gt;fail"), "{page}");
+
+    publish(json!({"title": "Cards work again"})).await.expect(201);
+    let status = bench.send(get(STATUS).without("authorization")).await.expect(200);
+    let titles = [0, 1].map(|at: usize| text(&status["updates"][at]["title"]));
+    assert_eq!(
+        (text(&status["status"]).as_str(), titles),
+        ("operational", ["Cards work again", "Cards <b>fail</b>"].map(String::from))
+    );
+}

@@ -62,6 +62,15 @@ pub async fn page(api: &ApiState, visit: &Visit, network: Option<IpAddr>) -> Str
         div.status-page {
             h1 { (title) }
             p.banner data-tone=(state_words(visit, status.status).1) { (summary) }
+            @if !status.updates.is_empty() { h2 { (visit.say("Updates from the shop")) } }
+            @for published in &status.updates {
+                @let (heading, text) = published.update.words_in(visit.language.tag());
+                article {
+                    h3 dir="auto" { (heading) }
+                    small { (time(published.published_at.0)) }
+                    @if !text.is_empty() { p dir="auto" { (text) } }
+                }
+            }
             (maintenance(visit.say("Planned maintenance"), false))
             h2 { (visit.say("The last 30 days")) }
             @for service in &status.services { (service_row(visit, service)) }

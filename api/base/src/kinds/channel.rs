@@ -83,9 +83,9 @@ impl NotificationChannel {
     }
 
     /// Whether it sends the messages of a scene. Those about access cannot be turned off, and neither can the
-    /// e-mail that takes back a promised refund of VAT. The readers of new orders also get their changes.
+    /// e-mail that takes back a promised refund of VAT.
     pub fn carries(&self, scene: Scene) -> bool {
-        let scene = if scene == Scene::OrderChanged { Scene::OrderNew } else { scene };
+        let scene = scene.switch();
         let audience = scene.audience();
         let is_required = audience.is_about_access() || (scene == Scene::VatKept && self.medium == Medium::Email);
         let is_blocked = scene == Scene::SignInCode && self.sign_in_blocked;

@@ -25,6 +25,7 @@ mod scene;
 mod sink;
 mod sku_cost;
 mod sms_challenge;
+mod status_update;
 mod template;
 mod template_text;
 mod webhook;
@@ -60,6 +61,7 @@ pub use self::{
     sink::{Sink, SinkAction},
     sku_cost::SkuCost,
     sms_challenge::{SmsChallenge, SmsChallengeAction},
+    status_update::StatusUpdate,
     template::NotificationTemplate,
     template_text::{FIELD_PREFIX, LINK_VARIABLE, ORDER_VARIABLES, TemplateText, has_link_variable, scene_variables},
     webhook::{
@@ -92,6 +94,7 @@ pub(crate) static KINDS: &[DocumentRules] = &[
     DocumentRules::of::<PriceCursor>(),
     DocumentRules::of::<KeyringState>(),
     DocumentRules::of::<AlertRouting>(),
+    DocumentRules::of::<StatusUpdate>(),
     DocumentRules::of::<Import>(),
     DocumentRules::of::<ShopLook>(),
 ];

@@ -20,6 +20,7 @@ pub(super) const MESSAGE_ADDITIONS: &[(&str, u32)] = &[
     ("scene=automation.staff", TERMS_LEVEL),
     ("scene=aftersale.requested", TERMS_LEVEL),
     ("scene=order.changed", GUARDS_LEVEL),
+    ("scene=ops.status", GUARDS_LEVEL),
     ("fault", GUARDS_LEVEL),
     ("refused/fault", GUARDS_LEVEL),
     ("dropped/fault", GUARDS_LEVEL),
@@ -134,10 +135,12 @@ pub enum Scene {
     AutomationStaff,
     #[serde(rename = "order.changed")]
     OrderChanged,
+    #[serde(rename = "ops.status")]
+    OpsStatus,
 }
 
 impl Scene {
-    pub const ALL: [Self; 41] = [
+    pub const ALL: [Self; 42] = [
         Self::OrderConfirmed,
         Self::OrderBankDetails,
         Self::OrderReminder,
@@ -179,6 +182,7 @@ impl Scene {
         Self::AutomationBuyer,
         Self::AutomationStaff,
         Self::OrderChanged,
+        Self::OpsStatus,
     ];
 
     /// Returns the name that the API uses.
@@ -225,6 +229,7 @@ impl Scene {
             Self::AutomationBuyer => "automation.buyer",
             Self::AutomationStaff => "automation.staff",
             Self::OrderChanged => "order.changed",
+            Self::OpsStatus => "ops.status",
         }
     }
 
@@ -234,7 +239,7 @@ impl Scene {
 
     /// Returns the feature level from which messages, channels and templates can have it.
     pub fn level(self) -> u32 {
-        if self == Self::OrderChanged {
+        if matches!(self, Self::OrderChanged | Self::OpsStatus) {
             GUARDS_LEVEL
         } else if matches!(
             self,
@@ -254,6 +259,16 @@ impl Scene {
             TERMS_LEVEL
         } else {
             AUDIT_LEVEL
+        }
+    }
+
+    /// Returns the scene by which a channel turns this one on. The readers of new orders also get their changes,
+    /// and those of alerts the updates of the status page.
+    pub fn switch(self) -> Self {
+        match self {
+            Self::OrderChanged => Self::OrderNew,
+            Self::OpsStatus => Self::OpsAlert,
+            own => own,
         }
     }
 
@@ -312,6 +327,7 @@ impl Scene {
             | Self::WithdrawalRequested
             | Self::AgentApplied
             | Self::AutomationStaff
+            | Self::OpsStatus
             | Self::OpsAlert => Audience::Staff,
             Self::PasswordReset
             | Self::Invitation

@@ -126,7 +126,7 @@ pub fn scene_variables(scene: Scene) -> Vec<&'static str> {
         Scene::WithdrawalRequested => (false, &["name", "amount"]),
         Scene::AgentApplied => (false, &["name"]),
         Scene::StockLow => (false, &["product", "sku", "available"]),
-        Scene::OpsAlert => (false, &["title", "note"]),
+        Scene::OpsAlert | Scene::OpsStatus => (false, &["title", "note"]),
         Scene::PasswordReset | Scene::Invitation | Scene::VerifyEmail | Scene::ChangeEmail | Scene::EmailChanged => {
             (false, &["name", "email"])
         }

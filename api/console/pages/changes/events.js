@@ -286,6 +286,7 @@ export const names = () =>
     ...edits('shop.visit_count', t('Count of visits')),
     ...edits('shop.alert_routing', t('Routing of alerts')),
     ...edits('shop.alert_silence', t('Silence')),
+    ...edits('shop.status_update', t('Status update')),
     ...edits('shop.theme', t('Shop theme')),
     ...edits('shop.live_theme', t('Published theme')),
     ...edits('shop.console', t('Console address')),

@@ -24,6 +24,7 @@ export function ChannelForm({ service, old, isSpare, onSaved, onClose }) {
   const scenes = scenesByAudience();
   delete scenes.BUYER['order.vat_kept'];
   delete scenes.STAFF['order.changed'];
+  delete scenes.STAFF['ops.status'];
   if ((old?.medium ?? medium) !== 'EMAIL') delete scenes.BUYER['invoice.issued'];
   const initial = {
     name: old?.name ?? name,

@@ -16,6 +16,12 @@ import { MessageContent } from './content.js';
 import { useChannels } from './frame.js';
 import { mediumNames, messageStatuses, obstacle, recipientText, sceneName } from './words.js';
 
+/** The scenes that a channel turns on with another one. @type {Map<string, 'order.new' | 'ops.alert'>} */
+const SWITCHES = new Map([
+  ['order.changed', 'order.new'],
+  ['ops.status', 'ops.alert'],
+]);
+
 /** @param {{ id: string }} props */
 export default function MessagePage({ id }) {
   const path = `/notifications/${id}`;
@@ -40,7 +46,7 @@ export default function MessagePage({ id }) {
         'order.payment_link',
         'gift_card.issued',
       ].includes(scene) ||
-        one.scenes.includes(scene === 'order.changed' ? 'order.new' : scene)),
+        one.scenes.includes(SWITCHES.get(scene) ?? scene)),
   );
   const hasCode = scene === 'gift_card.issued';
   const mayResend = may('notifications:write') && (!hasCode || may('wallets:write')) && status !== 'PENDING' && isCarried;

@@ -38,6 +38,7 @@ export const scenesByAudience = () => ({
     'withdrawal.requested': [t('Agent’s withdrawal alert'), t('An agent requests a withdrawal.')],
     'agent.applied': [t('Application alert'), t('A customer applies to become an agent.')],
     'ops.alert': [t('Failure alert'), t('A payment, import, webhook or message keeps failing.')],
+    'ops.status': [t('Status update'), t('Staff publish an update on the status page.')],
   },
   MAILBOX: {
     'auth.password_reset': [t('Link to reset a password'), t('Somebody has forgotten their password.')],

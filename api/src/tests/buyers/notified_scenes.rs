@@ -58,6 +58,18 @@ pub(super) async fn newest(bench: &Bench, medium: &str, scene: &str, count: usiz
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn the_readers_of_alerts_get_each_update_of_the_status_page() {
+    let bench = Bench::with(Mailbox::config()).await;
+    prepare(&bench, 1_000).await;
+    let update = json!({"title": "Cards fail", "text": "Transfers work.\n{{shop_name}} is sorry."});
+    bench.write(post("/api/v2/cluster/status-updates", update)).await.expect(201);
+
+    let (recipient, mail) = newest(&bench, "EMAIL", "ops.status", 1).await;
+    assert_eq!(recipient, STAFF_ADDRESS);
+    assert!(["Cards fail", "{{shop_name}} is sorry.", "/-/status"].iter().all(|part| mail.contains(part)), "{mail}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn the_buyer_hears_of_a_case_and_staff_of_a_dispute() {
     let bench = Bench::with(Mailbox::config()).await;
     let sku = prepare(&bench, 1_000).await;

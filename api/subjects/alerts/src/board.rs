@@ -10,7 +10,7 @@ use std::{
     sync::Arc,
 };
 
-use agora_api_base::{config::ApiConfig, parts::Part, state::ApiState};
+use agora_api_base::{config::ApiConfig, kinds::AlertLevel, parts::Part, service_record::AlertTimes, state::ApiState};
 use agora_domain::time::MINUTE_MS;
 use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
@@ -375,6 +375,21 @@ impl AlertBoard {
             since_ms: *since_ms,
             instances: instances.iter().map(|(labels, one)| (labels.clone(), one.value.clone())).collect(),
         })
+    }
+
+    pub fn urgent_times(&self) -> AlertTimes {
+        let urgent = RULES.iter().filter(|rule| rule.level <= AlertLevel::P2).filter_map(|rule| self.alert(rule));
+        let times = urgent.map(|news| {
+            let notice = self.own.notices.get(news.rule, OPERATOR).filter(|_| news.kind == NoticeKind::Acknowledged);
+            (news.since_ms, notice.map(|notice| notice.at_ms))
+        });
+        // Alerts can begin together, and one acknowledgement shows that somebody is at work.
+        let mut all = AlertTimes::new();
+        for (since_ms, acknowledged_ms) in times {
+            let known = all.entry(since_ms).or_default();
+            *known = known.or(acknowledged_ms);
+        }
+        all
     }
 
     /// Returns an alert without its silenced instances, unless nothing is to be said about it.

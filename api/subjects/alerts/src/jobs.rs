@@ -11,6 +11,7 @@ use std::{
 use agora_actors::{BoxFuture, JobResult};
 use agora_api_base::{
     prometheus::{MetricSample, MetricsPage},
+    service_record::ServiceRecord,
     state::ApiState,
 };
 use agora_domain::AUDIT_LEVEL;
@@ -138,6 +139,7 @@ fn tick(api: &ApiState) {
             send_report(&api, 2 * TICK);
         });
     }
+    *api.part::<ServiceRecord>().urgent_alerts.lock() = board.urgent_times();
 }
 
 /// Sends this node's report to the members that it reaches and that can read it.

@@ -3,7 +3,10 @@
 use agora_actors::ReadView;
 use agora_api_base::{
     access::{mail_links, order_tokens::passed_token, sms_codes::code_in},
-    kinds::{Audience, Import, Notification, NotificationChannel, NotificationStatus, OpsProblem, SalesDrop, Scene},
+    kinds::{
+        Audience, Import, Notification, NotificationChannel, NotificationStatus, OpsProblem, SalesDrop, Scene,
+        StatusUpdate,
+    },
     response::problem::ApiResult,
     state::ApiState,
 };
@@ -165,6 +168,10 @@ pub fn facts(
             ..facts
         }),
         Scene::OpsAlert => message.problem.map(|problem| alert(view, message, problem, language)).transpose()?,
+        Scene::OpsStatus => about::<StatusUpdate>(view, message)?.map(|update| {
+            let (title, text) = update.words_in(language.id.tag());
+            Variables { link: Some("/-/status".to_owned()), title: title.to_owned(), note: text.to_owned(), ..facts }
+        }),
         Scene::RevocationReceived | Scene::RevocationDeclined => {
             consumers::receipt_facts(view, message, order.as_ref(), language, facts)?
         }

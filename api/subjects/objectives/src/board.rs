@@ -10,7 +10,7 @@ use serde::Serialize;
 use crate::{
     history::{RequestTally, ServiceHistory},
     periods::PeriodSet,
-    services::{ByService, ShopService},
+    services::{BackgroundWork, ByService, ByWork, ShopService},
 };
 
 /// Maximum time between two observations. A node that takes longer has not served meanwhile.
@@ -53,6 +53,8 @@ pub struct SelfObservation {
     pub answered: ByService<RequestTally>,
     /// Responses with status 503, which maintenance causes too.
     pub unavailable: ByService<RequestTally>,
+    /// Work that has succeeded or was given up since the start of the process.
+    pub work: ByWork<RequestTally>,
 }
 
 impl SelfObservation {
@@ -85,7 +87,9 @@ impl ServiceBoard {
         &api.part::<SharedBoard>().0
     }
 
-    pub fn observe(&mut self, process: &str, now: SelfObservation) {
+    pub fn observe(&mut self, process: &str, mut now: SelfObservation) {
+        // Lanes that cannot be read count as 0, and must not count again afterwards.
+        now.work = std::array::from_fn(|at| now.work[at].max(self.last.work[at]));
         let last = std::mem::replace(&mut self.last, now);
         for (at, service) in ShopService::ALL.into_iter().enumerate() {
             let mut new = now.answered[at].minus(last.answered[at]);
@@ -94,6 +98,9 @@ impl ServiceBoard {
             }
             self.own[at] = self.own[at].plus(new);
             self.history.count(process, now.at_ms, service, new);
+        }
+        for (at, work) in BackgroundWork::ALL.into_iter().enumerate() {
+            self.history.count_work(process, now.at_ms, work, now.work[at].minus(last.work[at]));
         }
         if !now.serves() || now.elapsed > STALL_MAX {
             self.recent.clear();

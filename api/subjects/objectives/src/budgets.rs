@@ -15,8 +15,8 @@ use crate::{
     history::WINDOW_MS,
     jobs,
     periods::PeriodSet,
-    reliability::Reliability,
-    services::{OBJECTIVES, ShopService},
+    reliability::{DeploymentRates, Reliability},
+    services::{BackgroundWork, OBJECTIVES, ShopService},
     status::{ServiceOutage, good_share},
 };
 
@@ -33,11 +33,15 @@ struct Objectives {
     updated_at: Time,
     /// All services, beginning with the whole shop.
     services: Vec<ServiceObjectives>,
+    /// The objectives of the work that no request waits for.
+    work: Vec<WorkObjective>,
     /// The latest 50 outages of 30 days, newest first. The public list omits those that ended
     /// within 10 seconds.
     outages: Vec<ServiceOutage>,
     /// The failures of the last 30 days, with MTBF and MTTR.
     reliability: Reliability,
+    /// How the deployments of the last 30 days have ended.
+    deployment_rates: DeploymentRates,
     /// The releases that the voters have run, newest first, also those before the 30 days.
     deployments: Vec<Deployment>,
 }
@@ -51,7 +55,15 @@ struct ServiceObjectives {
     objectives: Vec<ErrorBudget>,
 }
 
-/// Amounts are seconds for `availability`, and requests otherwise.
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
+struct WorkObjective {
+    name: BackgroundWork,
+    /// Its `errors` are what was given up after all retries.
+    objective: ErrorBudget,
+}
+
+/// Amounts are seconds for `availability`, and requests, calls or events otherwise.
 #[derive(Debug, Serialize, JsonSchema)]
 #[schemars(rename = "Objective")]
 pub struct ErrorBudget {
@@ -71,6 +83,16 @@ pub struct ErrorBudget {
     pub budget_remaining: f64,
 }
 
+impl ErrorBudget {
+    /// The budget is a share of `base`.
+    fn new(name: &'static str, target: f64, [bad, total, base]: [f64; 3]) -> Self {
+        // Targets have four decimals.
+        let budget = ((1.0 - target) * 1e4).round() * base / 1e4;
+        let budget_remaining = good_share(bad, budget).unwrap_or(1.0);
+        Self { name, target, achieved: good_share(bad, total), total, bad, budget, budget_remaining }
+    }
+}
+
 pub fn budgets(board: &ServiceBoard, service: ShopService, maintenance: &PeriodSet) -> [ErrorBudget; 4] {
     let window = board.history.window(board.last.at_ms);
     let down_ms = board.history.outages(service, &window, maintenance).ms_within(&window);
@@ -83,21 +105,12 @@ pub fn budgets(board: &ServiceBoard, service: ShopService, maintenance: &PeriodS
         of_requests(requests.slow[0], requests.timed),
         of_requests(requests.slow[1], requests.timed),
     ];
-    std::array::from_fn(|at| {
-        let ([bad, total, base], target) = (amounts[at], service.targets()[at]);
-        // Targets have four decimals.
-        let budget = ((1.0 - target) * 1e4).round() * base / 1e4;
-        let budget_remaining = good_share(bad, budget).unwrap_or(1.0);
-        ErrorBudget {
-            name: OBJECTIVES[at],
-            target,
-            achieved: good_share(bad, total),
-            total,
-            bad,
-            budget,
-            budget_remaining,
-        }
-    })
+    std::array::from_fn(|at| ErrorBudget::new(OBJECTIVES[at], service.targets()[at], amounts[at]))
+}
+
+pub fn work_budget(board: &ServiceBoard, work: BackgroundWork) -> ErrorBudget {
+    let done = board.history.work(work, &board.history.window(board.last.at_ms));
+    ErrorBudget::new("errors", work.target(), [done.failed, done.all, done.all].map(|count| count as f64))
 }
 
 async fn show(call: Call) -> ApiResult<Json<Objectives>> {
@@ -114,8 +127,10 @@ async fn show(call: Call) -> ApiResult<Json<Objectives>> {
         measured_since: Time(window.start),
         updated_at: Time(window.end),
         services: services.into(),
+        work: BackgroundWork::ALL.map(|name| WorkObjective { name, objective: work_budget(&board, name) }).into(),
         outages: ServiceOutage::latest(&board, &maintenance, 0),
         reliability: Reliability::of(&board, &maintenance),
+        deployment_rates: DeploymentRates::of(&board, &maintenance),
         deployments: board.history.releases.deployments(),
     };
     Ok(Json::new(&body))

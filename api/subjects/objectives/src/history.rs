@@ -4,15 +4,16 @@
 //! often they exchange their histories. Only time in which the shop served is recorded, so an outage
 //! needs no running node to be counted.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, ops::IndexMut};
 
+use agora_api_base::service_record::AlertTimes;
 use agora_domain::time::DAY_MS;
 use serde::{Deserialize, Serialize};
 
 use crate::{
     deployments::ReleaseHistory,
-    periods::{Interval, PeriodSet},
-    services::{ByService, ShopService},
+    periods::{Interval, PERIODS_MAX, PeriodSet},
+    services::{BackgroundWork, ByService, ByWork, ShopService},
 };
 
 pub const WINDOW_DAYS: i32 = 30;
@@ -54,6 +55,47 @@ impl RequestTally {
     }
 }
 
+/// An array of tallies by day in UTC, then by process. A node that has lost its file therefore overwrites nothing.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+struct DailyTallies<T>(BTreeMap<i64, BTreeMap<String, T>>);
+
+impl<T: Copy + Default + Ord + IndexMut<usize, Output = RequestTally>> DailyTallies<T> {
+    fn count(&mut self, process: &str, now_ms: i64, position: usize, new: RequestTally) {
+        if new.all > 0 {
+            let own = self.0.entry(now_ms / DAY_MS).or_default().entry(process.to_owned()).or_default();
+            own[position] = own[position].plus(new);
+        }
+    }
+
+    fn merge(&mut self, other: Self) {
+        for (day, processes) in other.0 {
+            for (process, counts) in processes {
+                let known = self.0.entry(day).or_default().entry(process).or_default();
+                *known = counts.max(*known);
+            }
+        }
+    }
+
+    fn trim(&mut self, kept: &Interval) {
+        self.0.retain(|day, _| (kept.start / DAY_MS..=kept.end / DAY_MS).contains(day));
+        while self.0.len() > DAYS_MAX {
+            self.0.pop_first();
+        }
+        for processes in self.0.values_mut().filter(|processes| processes.len() > PROCESSES_MAX) {
+            let mut all = Vec::from_iter(std::mem::take(processes));
+            all.sort_by_key(|(_, counts)| *counts);
+            processes.extend(all.into_iter().rev().take(PROCESSES_MAX));
+        }
+    }
+
+    /// Returns the sum of all days that `window` touches.
+    fn sum(&self, position: usize, window: &Interval) -> RequestTally {
+        let days = self.0.range(window.start / DAY_MS..=window.end / DAY_MS);
+        let counts = days.flat_map(|(_, processes)| processes.values()).map(|counts| counts[position]);
+        counts.fold(RequestTally::default(), RequestTally::plus)
+    }
+}
+
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ServiceHistory {
     /// Time in which at least one node could serve.
@@ -66,15 +108,29 @@ pub struct ServiceHistory {
     /// Release 0.8 does not send it.
     #[serde(default)]
     pub releases: ReleaseHistory,
-    /// By day in UTC, then by process. A node that has lost its file therefore overwrites nothing.
-    requests: BTreeMap<i64, BTreeMap<String, ByService<RequestTally>>>,
+    requests: DailyTallies<ByService<RequestTally>>,
+    /// Release 0.9 sends neither this nor the alerts.
+    #[serde(default)]
+    work: DailyTallies<ByWork<RequestTally>>,
+    /// Those of the levels P1 and P2.
+    #[serde(default)]
+    pub alerts: AlertTimes,
 }
 
 impl ServiceHistory {
     pub fn count(&mut self, process: &str, now_ms: i64, service: ShopService, new: RequestTally) {
-        if new.all > 0 {
-            let own = self.requests.entry(now_ms / DAY_MS).or_default().entry(process.to_owned()).or_default();
-            own[service as usize] = own[service as usize].plus(new);
+        self.requests.count(process, now_ms, service as usize, new);
+    }
+
+    pub fn count_work(&mut self, process: &str, now_ms: i64, work: BackgroundWork, new: RequestTally) {
+        self.work.count(process, now_ms, work as usize, new);
+    }
+
+    /// The first acknowledgement of an alert counts.
+    pub fn merge_alerts(&mut self, other: &AlertTimes) {
+        for (since_ms, acknowledged_ms) in other {
+            let known = self.alerts.entry(*since_ms).or_default();
+            *known = known.iter().chain(acknowledged_ms).copied().min();
         }
     }
 
@@ -86,12 +142,9 @@ impl ServiceHistory {
             self.failing[at].merge(&other.failing[at]);
             self.degraded[at].merge(&other.degraded[at]);
         }
-        for (day, processes) in other.requests {
-            for (process, counts) in processes {
-                let known = self.requests.entry(day).or_default().entry(process).or_default();
-                *known = counts.max(*known);
-            }
-        }
+        self.requests.merge(other.requests);
+        self.work.merge(other.work);
+        self.merge_alerts(&other.alerts);
     }
 
     /// Without the time, only the limits of size apply.
@@ -103,14 +156,11 @@ impl ServiceHistory {
             periods.trim(&kept);
         }
         self.releases.trim(kept.end);
-        self.requests.retain(|day, _| (kept.start / DAY_MS..=kept.end / DAY_MS).contains(day));
-        while self.requests.len() > DAYS_MAX {
-            self.requests.pop_first();
-        }
-        for processes in self.requests.values_mut().filter(|processes| processes.len() > PROCESSES_MAX) {
-            let mut all = Vec::from_iter(std::mem::take(processes));
-            all.sort_by_key(|(_, counts)| *counts);
-            processes.extend(all.into_iter().rev().take(PROCESSES_MAX));
+        self.requests.trim(&kept);
+        self.work.trim(&kept);
+        self.alerts.retain(|since_ms, _| kept.contains(since_ms));
+        while self.alerts.len() > PERIODS_MAX {
+            self.alerts.pop_first();
         }
     }
 
@@ -127,10 +177,11 @@ impl ServiceHistory {
         good.gaps(window)
     }
 
-    /// Returns the requests of all days that `window` touches.
     pub fn requests(&self, service: ShopService, window: &Interval) -> RequestTally {
-        let days = self.requests.range(window.start / DAY_MS..=window.end / DAY_MS);
-        let counts = days.flat_map(|(_, processes)| processes.values()).map(|counts| counts[service as usize]);
-        counts.fold(RequestTally::default(), RequestTally::plus)
+        self.requests.sum(service as usize, window)
+    }
+
+    pub fn work(&self, work: BackgroundWork, window: &Interval) -> RequestTally {
+        self.work.sum(work as usize, window)
     }
 }

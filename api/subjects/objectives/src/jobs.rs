@@ -4,12 +4,15 @@ use std::{
     fs::{self, File},
     io::{self, Write},
     path::{Path, PathBuf},
-    sync::Arc,
+    sync::{Arc, atomic::Ordering},
     time::Duration,
 };
 
-use agora_actors::{JobResult, external::BreakerState};
-use agora_api_base::state::ApiState;
+use agora_actors::{
+    JobResult,
+    external::{BreakerState, LaneStatus},
+};
+use agora_api_base::{service_record::ServiceRecord, state::ApiState};
 use agora_domain::{AUDIT_LEVEL, order::PaymentMethod};
 use agora_raft::{Health, Role};
 use tokio::time::{Instant, sleep, timeout};
@@ -17,7 +20,7 @@ use tokio::time::{Instant, sleep, timeout};
 use crate::{
     board::{SelfObservation, ServiceBoard},
     history::{RequestTally, ServiceHistory},
-    services::{LATENCY_LIMITS_US, ShopService, is_timed},
+    services::{ByWork, LATENCY_LIMITS_US, ShopService, is_timed},
 };
 
 const PEER_SERVICE: &str = "objectives";
@@ -78,6 +81,7 @@ fn record(api: &ApiState, process: &str, now: SelfObservation) {
     for window in plan.windows.iter().filter(|window| now.has_majority && window.is_over(now.at_ms)) {
         board.history.maintenance.add(window.starts_at.ms()..window.ends_at.ms());
     }
+    board.history.merge_alerts(&api.part::<ServiceRecord>().urgent_alerts.lock());
     board.observe(process, now);
 }
 
@@ -92,6 +96,7 @@ fn record_releases(api: &ApiState, at_ms: i64) {
 
 fn observation(api: &ApiState, elapsed: Duration) -> SelfObservation {
     let (status, cluster, at_ms) = (api.status(), api.shop.cluster(), api.shop.wall_ms());
+    let lanes = api.shop.local_lanes().unwrap_or_default();
     let mut now = SelfObservation {
         at_ms,
         elapsed,
@@ -100,7 +105,8 @@ fn observation(api: &ApiState, elapsed: Duration) -> SelfObservation {
         is_healthy: status.health == Health::Ok && !status.disks.is_paused && cluster.serves_from().is_none(),
         in_maintenance: api.shop.maintenance().active(at_ms).is_some(),
         disks_are_full: status.disks.is_guarded,
-        provider_is_down: status.role == Role::Leader && is_provider_down(api),
+        provider_is_down: status.role == Role::Leader && is_provider_down(&lanes),
+        work: finished_work(api, &lanes),
         ..SelfObservation::default()
     };
     api.metrics.count_responses(LATENCY_LIMITS_US, &mut |method, route, status, all, slow| {
@@ -125,9 +131,16 @@ fn observation(api: &ApiState, elapsed: Duration) -> SelfObservation {
     now
 }
 
-fn is_provider_down(api: &ApiState) -> bool {
+fn finished_work(api: &ApiState, lanes: &[LaneStatus]) -> ByWork<RequestTally> {
+    let tally = |good: u64, failed: u64| RequestTally { all: good + failed, failed, ..RequestTally::default() };
+    let jobs = lanes.iter().map(|lane| tally(lane.succeeded, lane.given_up));
+    let record = api.part::<ServiceRecord>();
+    let events = tally(record.delivered_events.load(Ordering::Relaxed), record.dead_events.load(Ordering::Relaxed));
+    [jobs.fold(RequestTally::default(), RequestTally::plus), events]
+}
+
+fn is_provider_down(lanes: &[LaneStatus]) -> bool {
     let takes_payments = |lane: &str| PaymentMethod::named(lane).is_some();
-    let lanes = api.shop.local_lanes().unwrap_or_default();
     lanes.iter().any(|lane| matches!(lane.breaker, BreakerState::Open) && takes_payments(&lane.name))
 }
 

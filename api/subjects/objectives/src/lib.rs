@@ -1,7 +1,7 @@
 //! Objectives for availability, errors and latency over 30 days, and the public status of the shop.
 //!
 //! Every node measures itself, merges the [`history`] of the others into its own, and saves it in a
-//! file. Nothing enters the log: the history must be written and read without a majority, and an idle
+//! file. No measurement enters the log: the history must be written and read without a majority, and an idle
 //! cluster stays idle.
 
 mod board;
@@ -16,6 +16,7 @@ pub mod services;
 pub mod status;
 #[cfg(test)]
 mod tests;
+mod updates;
 
 use agora_api_base::{
     endpoint::Endpoint,
@@ -31,5 +32,5 @@ const CHAPTER: Chapter = Chapter {
 };
 
 fn endpoints() -> Vec<Endpoint> {
-    vec![budgets::endpoint(), status::endpoint()]
+    [budgets::endpoint(), status::endpoint()].into_iter().chain(updates::endpoints()).collect()
 }

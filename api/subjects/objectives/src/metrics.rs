@@ -4,9 +4,9 @@ use agora_api_base::{prometheus::MetricsPage, state::ApiState};
 
 use crate::{
     board::{ServiceBoard, ServiceState, maintenance_periods},
-    budgets::budgets,
+    budgets::{budgets, work_budget},
     reliability::Reliability,
-    services::{LATENCY_LIMITS_US, ShopService},
+    services::{BackgroundWork, LATENCY_LIMITS_US, ShopService},
 };
 
 /// Minimum size of a budget, or of its use, that becomes a metric. One failure among the few requests of
@@ -48,6 +48,10 @@ pub fn write(api: &ApiState, page: &mut MetricsPage) {
     for (labels, one) in &all {
         page.sample(TARGET, labels, one.target);
     }
+    // The recording rules take everything with a target for a service that can be down.
+    for work in BackgroundWork::ALL {
+        all.push((format!("service=\"{}\",objective=\"errors\"", work.as_str()), work_budget(&board, work)));
+    }
     if let Some(latest) = board.history.releases.deployments().first() {
         let help = "Time at which the latest deployment began, since the Unix epoch.";
         page.figure("agora_deployment_timestamp_seconds", "gauge", help, latest.started_at.0 / 1_000);
@@ -68,6 +72,8 @@ fn write_reliability(reliability: &Reliability, page: &mut MetricsPage) {
     for (name, help, seconds) in [
         ("agora_mtbf_seconds", "Mean time between the failures of 30 days.", reliability.mtbf_seconds),
         ("agora_mttr_seconds", "Mean time to recovery from the failures of 30 days.", reliability.mttr_seconds),
+        ("agora_mttd_seconds", "Mean time from a failure to its first urgent alert.", reliability.mttd_seconds),
+        ("agora_mtta_seconds", "Mean time from an urgent alert to its acknowledgement.", reliability.mtta_seconds),
     ] {
         if let Some(seconds) = seconds {
             page.figure(name, "gauge", help, seconds);

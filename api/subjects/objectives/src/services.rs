@@ -19,6 +19,37 @@ pub enum ShopService {
 /// A value for each of [`ShopService::ALL`].
 pub(crate) type ByService<T> = [T; ShopService::ALL.len()];
 
+/// Work that no request waits for. `jobs` are calls to other services, and `events` the deliveries of webhooks.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+#[schemars(inline)]
+pub(crate) enum BackgroundWork {
+    Jobs,
+    Events,
+}
+
+/// A value for each of [`BackgroundWork::ALL`].
+pub(crate) type ByWork<T> = [T; BackgroundWork::ALL.len()];
+
+impl BackgroundWork {
+    pub(crate) const ALL: [Self; 2] = [Self::Jobs, Self::Events];
+
+    pub(crate) fn as_str(self) -> &'static str {
+        match self {
+            Self::Jobs => "jobs",
+            Self::Events => "events",
+        }
+    }
+
+    /// Returns the share that must succeed in the end.
+    pub(crate) fn target(self) -> f64 {
+        match self {
+            Self::Jobs => 0.995,
+            Self::Events => 0.999,
+        }
+    }
+}
+
 pub(crate) const OBJECTIVES: [&str; 4] = ["availability", "errors", "latency_p95", "latency_p99"];
 /// The durations that 95 % and 99 % of the requests must not exceed, in microseconds. Both are bounds
 /// of `http_request_duration_seconds`.

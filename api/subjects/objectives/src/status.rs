@@ -1,4 +1,5 @@
-//! The status that everybody may see. It has no nodes, causes or numbers of requests, and needs no majority.
+//! The status that everybody may see. Beyond the words of staff, it has no nodes, causes or numbers
+//! of requests, and needs no majority.
 
 use std::collections::BTreeMap;
 
@@ -24,6 +25,7 @@ use crate::{
     history::{WINDOW_DAYS, WINDOW_MS},
     periods::PeriodSet,
     services::ShopService,
+    updates::{self, PublishedUpdate},
 };
 
 /// Maximum number of outages in a response.
@@ -46,6 +48,8 @@ pub struct PublicStatus {
     /// The latest 50 outages of 30 days, newest first. The public list omits those that ended
     /// within 10 seconds.
     pub outages: Vec<ServiceOutage>,
+    /// What staff have written in the last 30 days, newest first.
+    pub updates: Vec<PublishedUpdate>,
     /// The name of a window is internal.
     #[serde(skip)]
     pub maintenance: Vec<MaintenanceWindow>,
@@ -111,8 +115,15 @@ impl PublicStatus {
         let (zone, periods) = (ShopZone::named(time_zone), maintenance_periods(api));
         let status = Self::of(&ServiceBoard::of(api).lock(), &periods, &zone);
         let mut maintenance = api.shop.maintenance().windows.clone();
-        maintenance.retain(|window| !window.is_over(status.updated_at.0 - WINDOW_MS));
-        Self { maintenance, ..status }
+        let since_ms = status.updated_at.0 - WINDOW_MS;
+        maintenance.retain(|window| !window.is_over(since_ms));
+
+        // The page must also work on a node that cannot read its rows.
+        let rows = api.shop.read_local().ok();
+        let updates = rows.and_then(|rows| updates::published(&rows, since_ms).ok()).unwrap_or_default();
+        let is_disrupted = updates.first().is_some_and(|newest| newest.update.is_ongoing);
+        let state = if is_disrupted { status.status.max(ServiceState::Degraded) } else { status.status };
+        Self { status: state, updates, maintenance, ..status }
     }
 
     pub(crate) fn of(board: &ServiceBoard, maintenance: &PeriodSet, zone: &ShopZone) -> Self {
@@ -146,6 +157,7 @@ impl PublicStatus {
             updated_at: Time(window.end),
             services: services.into(),
             outages: ServiceOutage::latest(board, maintenance, PUBLIC_OUTAGE_MS_MIN),
+            updates: Vec::new(),
             maintenance: Vec::new(),
         }
     }

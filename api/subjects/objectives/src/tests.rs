@@ -7,11 +7,12 @@ use agora_domain::time::DAY_MS;
 
 use crate::{
     board::{SelfObservation, ServiceBoard, ServiceState},
-    budgets::{ErrorBudget, budgets},
+    budgets::{ErrorBudget, budgets, work_budget},
     history::{PROCESSES_MAX, RequestTally, ServiceHistory},
     periods::{PERIODS_MAX, PeriodSet},
-    reliability::Reliability,
+    reliability::{DeploymentRates, Reliability},
     services::{
+        BackgroundWork,
         ShopService::{self, Customers, Orders, Payments, Products, Search, Shop},
         is_timed,
     },
@@ -107,10 +108,56 @@ fn a_stall_counts_with_its_length_and_is_listed() {
 fn a_failure_lasts_from_its_first_outage_until_the_shop_stays_up() {
     let mut node = TestNode::start("1", 0);
     node.idle(1_000).fail(20, 30).fail(50, 1_000).fail(300, 1_000);
-    assert_eq!(node.reliability(), Reliability { failures: 2, mtbf_seconds: Some(1_500.0), mttr_seconds: Some(200.0) });
+    assert_eq!(
+        node.reliability(),
+        Reliability { failures: 2, mtbf_seconds: Some(1_500.0), mttr_seconds: Some(200.0), ..Reliability::default() }
+    );
 
     node.run(15, |now| now.has_majority = false);
-    assert_eq!(node.reliability(), Reliability { failures: 3, mtbf_seconds: Some(1_000.0), mttr_seconds: Some(200.0) });
+    assert_eq!(
+        node.reliability(),
+        Reliability { failures: 3, mtbf_seconds: Some(1_000.0), mttr_seconds: Some(200.0), ..Reliability::default() }
+    );
+}
+
+#[test]
+fn a_failure_is_detected_by_its_first_alert_and_the_first_acknowledgement_counts() {
+    let at = |seconds: i64| START_MS + seconds * 1_000;
+    let (mut node, mut other) = (TestNode::start("1", 0), TestNode::start("2", 0));
+    node.idle(100).fail(60, 1_000).fail(60, 1_000).fail(60, 1_000);
+    node.1.history.merge_alerts(&[(at(110), Some(at(500))), (at(130), None), (at(1_190), None)].into());
+    other.1.history.merge_alerts(&[(at(110), Some(at(170))), (at(1_190), Some(at(1_310)))].into());
+
+    let found = node.read(&other).reliability();
+    assert_eq!((found.failures, found.detected_failures), (3, 2));
+    assert_eq!((found.mttd_seconds, found.mtta_seconds), (Some(20.0), Some(90.0)));
+}
+
+#[test]
+fn a_deployment_succeeds_unless_it_is_undone_or_a_failure_follows_it() {
+    let mut node = TestNode::start("1", 0);
+    // The first outage is the restart, and the second one follows 0.9.2 by five minutes.
+    node.idle(1_000).fail(20, 2_000).fail(60, 6_000);
+    let releases =
+        [(1, "0.9.0"), (1_020, "0.9.1"), (2_720, "0.9.2"), (5_000, "0.10.0"), (6_000, "0.9.2"), (7_000, "0.10.1")];
+    for (at_s, version) in releases {
+        node.1.history.releases.observe(1, version, START_MS + at_s * 1_000);
+    }
+
+    let rates = DeploymentRates::of(&node.1, &PeriodSet::default());
+    assert_eq!(rates, DeploymentRates { count: 4, successful: Some(0.5), undone: Some(0.25) });
+}
+
+#[test]
+fn the_work_of_successive_leaders_adds_up_and_counts_once() {
+    let (mut first, mut second) = (TestNode::start("1", 0), TestNode::start("2", 0));
+    let work = |now: &mut SelfObservation| now.work[0] = RequestTally { all: 1_000, failed: 4, ..now.work[0] };
+    first.run(10, work).run(1, |now| now.work = Default::default()).run(1, work);
+    second.run(10, work).read(&first).read(&first);
+
+    let [jobs, events] = BackgroundWork::ALL.map(|work| work_budget(&second.1, work));
+    assert_eq!((jobs.total, jobs.bad, jobs.budget), (2_000.0, 8.0, 10.0));
+    assert_eq!((events.achieved, events.budget_remaining), (None, 1.0));
 }
 
 #[test]
@@ -119,7 +166,7 @@ fn elections_and_maintenance_are_no_failures() {
     node.idle(100).fail(600, 100).fail(3, 100);
     node.1.history.maintenance.add(START_MS..START_MS + 700_000);
 
-    assert_eq!(node.reliability(), Reliability { failures: 0, mtbf_seconds: None, mttr_seconds: None });
+    assert_eq!(node.reliability(), Reliability::default());
 }
 
 /// slok/sloth#241: quiet periods weighed as much as busy ones.

@@ -16,6 +16,7 @@ use agora_api_base::{
     outlets::log_time_ms,
     prometheus::MetricsPage,
     response::problem::{ApiResult, Problem},
+    service_record::ServiceRecord,
     state::ApiState,
 };
 use agora_domain::{EventId, Uid, document::DocumentId, id::PrefixedId};
@@ -52,7 +53,6 @@ pub struct WebhookBoard {
     pub store_wanted: Notify,
     succeeded: AtomicU64,
     failed: AtomicU64,
-    pub dead: AtomicU64,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -166,7 +166,7 @@ pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
     for (result, calls) in [("succeeded", &running.succeeded), ("failed", &running.failed)] {
         page.sample(ATTEMPTS, &format!("result=\"{result}\""), calls.load(Ordering::Relaxed));
     }
-    let dead = running.dead.load(Ordering::Relaxed);
+    let dead = api.part::<ServiceRecord>().dead_events.load(Ordering::Relaxed);
     page.counter("agora_webhook_dead_total", "Events that webhooks no longer retry.", dead);
     let schedules = running.schedules.lock().clone();
     if !schedules.is_empty() {

@@ -109,10 +109,9 @@ pub fn message(
 fn follows_undecided(view: &ReadView, id: Uid, withdrawal: &Withdrawal) -> ApiResult<bool> {
     let list = Withdrawal::of_agent(withdrawal.agent_id.uid());
     let previous = view.document_ids::<Withdrawal>(list, Some(id.into()), true).next().transpose()?;
-    let Some(previous) = previous.map(PrefixedId::uid).filter(|one| id.time_ms() - one.time_ms() < REQUEST_PAUSE_MS)
-    else {
-        return Ok(false);
-    };
+    let returns = view.time_returns()?;
+    let is_recent = |one: &Uid| returns.id_ms(id) - returns.id_ms(*one) < REQUEST_PAUSE_MS;
+    let Some(previous) = previous.map(PrefixedId::uid).filter(is_recent) else { return Ok(false) };
     let status = view.content::<Withdrawal>(previous)?.map(|previous| previous.status);
     Ok(matches!(status, Some(WithdrawalStatus::Requested | WithdrawalStatus::Cancelled)))
 }

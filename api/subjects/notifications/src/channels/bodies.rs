@@ -193,7 +193,7 @@ fn scenes(check: &mut Check, medium: Medium, given: &[Scene]) -> Vec<Scene> {
         }
     }
     let possible = Scene::ALL.into_iter().filter(|scene| !scene.is_only_mailed() || medium == Medium::Email);
-    let possible = possible.filter(|scene| !matches!(scene, Scene::VatKept | Scene::OrderChanged));
+    let possible = possible.filter(|scene| *scene != Scene::VatKept && scene.switch() == *scene);
     possible.filter(|scene| !scene.audience().is_about_access() && given.contains(scene)).collect()
 }
 

@@ -92,7 +92,8 @@ pub(super) fn deliveries(
 /// A guest's inbox is read by the customer who verifies the address, also later. A planned reminder,
 /// which is about no version of its order, would be there before its time. A link to pay is only an e-mail.
 fn has_inbox(view: &ReadView, message: &Notification) -> ApiResult<bool> {
-    if message.scene.is_about_revocation() || message.scene.is_only_mailed() || message.scene == Scene::GiftCardIssued {
+    let has_own_page = matches!(message.scene, Scene::GiftCardIssued | Scene::OpsStatus);
+    if message.scene.is_about_revocation() || message.scene.is_only_mailed() || has_own_page {
         return Ok(false);
     }
     let Some(account) = message.customer_id else { return Ok(true) };

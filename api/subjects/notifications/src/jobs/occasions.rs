@@ -278,6 +278,7 @@ fn of_document(
             let oldest = view.document_ids::<Enquiry>(Enquiry::OPEN, None, false).next().transpose()?;
             oldest.and_then(|oldest| alert(OpsProblem::EnquiryOpen, oldest.to_string()))
         }
+        "shop.status_update.created" => Some(about(Scene::OpsStatus)),
         "catalog.import.failed" => alert(OpsProblem::ImportFailed, rules.id_text(id)),
         "payment.books_check.differed" => alert(OpsProblem::BooksDiffer, rules.id_text(id)),
         "payment.books_check.failed" => alert(OpsProblem::BooksCheckFailed, rules.id_text(id)),

@@ -96,7 +96,8 @@ fn check_available(api: &ApiState, view: &ReadView) -> ApiResult<()> {
 
     let mut latest = view.document_ids::<Notification>(Notification::of_scene(Scene::NewsletterConfirm), None, true);
     let oldest = latest.nth(PER_HOUR_MAX - 1).transpose()?;
-    if oldest.is_some_and(|id| api.shop.now_ms() - id.uid().time_ms() < HOUR_MS) {
+    let returns = view.time_returns()?;
+    if oldest.is_some_and(|id| api.shop.now_ms() - returns.id_ms(id.uid()) < HOUR_MS) {
         let detail = "too many addresses have signed up in this hour: try again later";
         return Err(Problem::new(Code::RateLimited, detail).after(Duration::from_secs(600)));
     }

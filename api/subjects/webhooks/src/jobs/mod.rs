@@ -13,6 +13,7 @@ use agora_api_base::{
     kinds::{ParkedStatus, Webhook, WebhookAction},
     outlets::{self, Outlet, OutletWorker},
     response::problem::ApiResult,
+    service_record::ServiceRecord,
     state::ApiState,
 };
 use agora_domain::{
@@ -76,7 +77,7 @@ async fn store(api: &ApiState, running: &WebhookBoard) -> ApiResult<()> {
         shared.changed.notify_one();
         let statuses = changes.deliveries.iter().filter_map(|(_, delivery)| Some(delivery.as_ref()?.status));
         let dead = statuses.filter(|status| *status == ParkedStatus::Dead).count();
-        running.dead.fetch_add(dead as u64, Ordering::Relaxed);
+        api.part::<ServiceRecord>().dead_events.fetch_add(dead as u64, Ordering::Relaxed);
         finished.extend(changes.finished_replay.map(|number| (id, number)));
         requests.extend(rows::requests(&api.shop.read_local()?, id, changes)?);
     }

@@ -2,13 +2,18 @@
 //!
 //! Each call is a task, so a receiver that hangs occupies only its own places.
 
-use std::{future::pending, sync::Arc, time::Duration};
+use std::{
+    future::pending,
+    sync::{Arc, atomic::Ordering},
+    time::Duration,
+};
 
 use agora_actors::BoxFuture;
 use agora_api_base::{
     kinds::{WaitingEvent, Webhook, WebhookAction, WebhookStatus},
     outlets::{OutletWorker, log_time_ms},
     response::problem::ApiResult,
+    service_record::ServiceRecord,
     state::ApiState,
 };
 use agora_domain::{Document, Uid, document::DocumentRequest, time::Timestamp};
@@ -183,6 +188,7 @@ async fn call(
     let (attempt, result) = sender.send(message).await;
     if result == SendResult::Accepted {
         shared.schedule.lock().allow_calls(allowed_calls(&attempt));
+        api.part::<ServiceRecord>().delivered_events.fetch_add(1, Ordering::Relaxed);
     }
     WebhookBoard::of(api).record(id, attempt);
     Ok(result)
