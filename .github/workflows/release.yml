@@ -17,12 +17,15 @@ jobs:
         # The build runs the program to optimise it, so each processor needs its own machine.
         runner: [ubuntu-24.04, ubuntu-24.04-arm]
     runs-on: ${{ matrix.runner }}
-    # The image of deploy/Dockerfile. The runner's own glibc is too new.
+    # The image of deploy/Dockerfile.
     container: rust:1.100-bookworm
     steps:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6
         with:
           persist-credentials: false
+      - uses: mamba-org/setup-micromamba@f457c30a868e4760d3a6fcea5f25dc655b8edf39 # v3.2.1
+        with:
+          init-shell: none
       - run: deploy/package/release.sh build "$GITHUB_REF_NAME" target/packages
         env:
           AGORA_MAINTAINER: ${{ vars.AGORA_MAINTAINER }}

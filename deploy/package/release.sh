@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
 # The steps of a release, which collects its files in DIR. Each can be repeated. See deploy/docs/packages.md.
 #
-#   release.sh build TAG DIR [BINARY]   on x86-64 and on Arm: makes the packages. Needs AGORA_MAINTAINER
+#   release.sh build TAG DIR [BINARY]   on x86-64 and on Arm: makes the packages. Needs micromamba and AGORA_MAINTAINER
 #   release.sh sign TAG DIR             adds the chart, and signs. Needs helm, gpg and AGORA_SIGNING_KEY
 #   release.sh publish TAG DIR          uploads to GitHub. Needs gh
 set -euo pipefail
 
-# That of Ubuntu 22.04, the oldest supported system.
-glibc_max=2.35
+# That of CentOS 7, and the oldest that Rust supports.
+glibc_max=2.17
 usage="release.sh build|sign|publish TAG DIR"
 
 fail() {
@@ -16,17 +16,19 @@ fail() {
 }
 
 build() { # [binary]
-    local binary=${1:-} glibc kind
+    local binary=${1:-} headers glibc kind
     [[ "${AGORA_MAINTAINER:-}" == ?*" <"?*@?*">" ]] || fail "set AGORA_MAINTAINER to 'NAME <ADDRESS>'"
     if [[ -z "$binary" ]]; then
         rustup component add llvm-tools
-        "$root/deploy/build.sh"
+        "$root/deploy/package/old-glibc.sh" "$root/deploy/build.sh"
         binary=$root/target/dist/agora
     fi
 
-    glibc=$(objdump -p "$binary" | grep -oP 'GLIBC_\K[0-9.]+' | sort -V | tail -n 1)
+    headers=$(objdump -p "$binary")
+    glibc=$(grep -oP 'GLIBC_\K[0-9.]+' <<<"$headers" | sort -V | tail -n 1)
     dpkg --compare-versions "$glibc" le "$glibc_max" ||
-        fail "the binary needs glibc $glibc, but must run with $glibc_max: build it on an older system"
+        fail "the binary needs glibc $glibc, but must run with $glibc_max: build it with deploy/package/old-glibc.sh"
+    ! grep -E '^ *R(UN)?PATH ' <<<"$headers" || fail "the binary loads libraries from a folder of this machine: link it without -rpath"
 
     "$root/deploy/package/make.py" tarball deb sbom --binary "$binary" --out "$dir" --maintainer "$AGORA_MAINTAINER"
     # An SBOM describes one binary.

@@ -255,4 +255,5 @@ if __name__ == "__main__":
             run(sys.executable, "-m", "venv", TOOLS)
         run(TOOLS / "bin/pip", "install", "--no-compile", "--disable-pip-version-check", *VALIDATORS)
         run("cargo", "fetch", "--locked", "--manifest-path", ROOT / "Cargo.toml")
+        run(ROOT / "deploy/package/old-glibc.sh", "true")
     isolated(main, "cc", "gpg", "gpgv", "helm", "lintian", "man", "systemd-analyze", python=str(TOOLS / "bin/python"))

@@ -29,9 +29,9 @@ esac
 """
 
 
-def tiny_program() -> Path:
+def tiny_program(options: str = "") -> Path:
     Path("tiny.c").write_text(PROGRAM)
-    run("cc", "-o", "tiny", "tiny.c")
+    run(ROOT / "deploy/package/old-glibc.sh", "sh", "-c", f'"$CC" -o tiny tiny.c {options}')
     return Path("tiny")
 
 
@@ -54,11 +54,13 @@ def release(step: str, *words: object, tag: str = f"v{VERSION}", refusal: str = 
 
 
 def build() -> None:
+    release("build", tiny_program("-Wl,-rpath,/tmp"), refusal="from a folder of this machine")
     program = tiny_program()
     release("build", program, tag="v0.0.1", refusal="Cargo.toml has")
     # fagemx/edda#1131, getsentry/prevent-cli#41: the binary needed the glibc of the machine that built it.
-    Path("too-new").write_bytes(program.read_bytes().replace(b"GLIBC_2.34", b"GLIBC_2.39"))
-    release("build", "too-new", refusal="needs glibc 2.39")
+    # bootandy/dust#195, rust-lang/rust-analyzer#4706: it did not start on CentOS 7.
+    run("cc", "-o", "too-new", "tiny.c")
+    release("build", "too-new", refusal="but must run with 2.17")
     release("build", program)
 
 
