@@ -4,9 +4,10 @@ import json
 import os
 import socket
 import tempfile
+import zipfile
 from pathlib import Path
 
-from hosts import BINARY, ROOT, run, spawn, wait
+from hosts import BINARY, MAKE, ROOT, run, spawn, wait
 from tools import TOOLS, examples
 
 SCRIPT = ROOT / "deploy/package/image.sh"
@@ -46,6 +47,34 @@ def build() -> None:
     buildah("config", "--entrypoint", json.dumps(entry), container)
     buildah("commit", "--rm", container, FAULTY)
     buildah("rmi", "--prune")
+    run(*MAKE, f"--out={STORE}", "sbom")
+
+
+def advise(ecosystem: str, package: str, *fixed: str) -> None:
+    """Makes this the only vulnerability of its ecosystem."""
+    events = [{"introduced": "0"}, *({"fixed": version} for version in fixed)]
+    ranges = [{"type": "ECOSYSTEM", "events": events}]
+    affected = [{"package": {"ecosystem": ecosystem, "name": package}, "ranges": ranges}]
+    folder = Path("advisories/osv-scanner", ecosystem.partition(":")[0])
+    folder.mkdir(parents=True, exist_ok=True)
+    with zipfile.ZipFile(folder / "all.zip", "w") as database:
+        database.writestr("1.json", json.dumps({"id": "X-1", "modified": "2026-01-01T00:00:00Z", "affected": affected}))
+
+
+def a_vulnerability_with_a_fix_fails_the_check() -> None:
+    os.environ["OSV_SCANNER_LOCAL_DB_CACHE_DIRECTORY"] = "advisories"
+    check = [*PRIVATE, SCRIPT, "check", IMAGE, STORE / f"agora-{TAG}.cdx.json", "--offline"]
+    run(*check, refusal="nothing was checked")
+
+    advise("Debian:12", "glibc")
+    advise("crates.io", "ring", "0.1.0")
+    advise("npm", "preact", "1.0.0")
+    assert {"libc6", "agora", "ring", "preact"} <= {one["name"] for one in json.loads(run(*check))["components"]}
+
+    advise("Debian:12", "glibc", "9")
+    run(*check, refusal="has a fix: X-1 in glibc")
+    advise("crates.io", "ring", "9.0.0")
+    run(*check, refusal="has a fix: X-1 in ring")
 
 
 def start_registry() -> None:

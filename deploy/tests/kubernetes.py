@@ -29,6 +29,7 @@ from tools import examples, forget_accounts, install
 
 CHART = ROOT / "deploy/helm/agora"
 PROGRAMS = ["kubernetes-server=1.34", "kubernetes-client=1.34", "kubernetes-helm=4", "etcd", "cosign=3.0"]
+SCANNERS = ["jq", "syft", "osv-scanner=2.2"]
 PICTURE = ROOT / "node/src/demo/pictures/icon.webp"
 SETS = "/apis/apps/v1/namespaces/shop/statefulsets"
 RELEASE_0_8 = "524dfca"
@@ -324,7 +325,10 @@ INSTALLATIONS = {"readers": the_example_for_argo_cd_installs_a_shop, "plain": th
 def main() -> None:
     group = sys.argv[1]
     forget_accounts()
-    digest = image.only_the_published_image_has_a_signature() if group == "readers" else ""
+    digest = ""
+    if group == "readers":
+        image.a_vulnerability_with_a_fix_fails_the_check()
+        digest = image.only_the_published_image_has_a_signature()
     control_plane.start()
     prepare(digest)
     kubelet = Kubelet()
@@ -342,7 +346,7 @@ if __name__ == "__main__":
     if len(sys.argv) < 2 or sys.argv[1] not in GROUPS:
         sys.exit(__doc__)
 
-    python = install("kubernetes", PROGRAMS, ["pyyaml==6.0.3"])
+    python = install("kubernetes", PROGRAMS + SCANNERS, ["pyyaml==6.0.3"])
     if "--inside" not in sys.argv:
         image.build()
     isolated(main, "ps", "docker-registry", python=python)
