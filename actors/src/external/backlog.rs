@@ -6,7 +6,7 @@
 //! this cursor are remembered.
 //!
 //! Only after a return of log time is the future scanned, once in each reign: the calls of postdated
-//! documents would wait for as long as the clock was wrong.
+//! documents would wait for as long as the clock was wrong. Each keeps the delay that it was planned with.
 
 use std::{collections::BTreeSet, ops::Bound, time::Duration};
 
@@ -37,11 +37,20 @@ pub(super) struct CallBacklog {
     overflow: Option<(Duration, DueRow)>,
     /// The first row that was not checked for a postdated document; `None` after the last.
     postdated: Option<DueRow>,
+    /// The rows of postdated documents, each after the log time at which it is due. Further ones come late.
+    advanced: BTreeSet<(i64, DueRow)>,
 }
 
 impl CallBacklog {
     pub(super) fn new(lane: u16) -> Self {
-        Self { lane, cursor: (0, 0), postponed: BTreeSet::new(), overflow: None, postdated: Some((0, 0)) }
+        Self {
+            lane,
+            cursor: (0, 0),
+            postponed: BTreeSet::new(),
+            overflow: None,
+            postdated: Some((0, 0)),
+            advanced: BTreeSet::new(),
+        }
     }
 
     /// Makes the next scan find a row that was added with this due time.
@@ -78,7 +87,10 @@ impl CallBacklog {
             }
         };
         if to_ms == now_ms && rows.len() < limit {
-            rows.extend(self.take_postdated(view, limit - rows.len(), now_ms)?);
+            self.find_postdated(view, limit - rows.len(), now_ms)?;
+        }
+        while rows.len() < limit && self.advanced.first().is_some_and(|(due_ms, _)| *due_ms <= now_ms) {
+            rows.extend(self.advanced.pop_first().map(|(_, row)| row));
         }
         while to_ms == now_ms && rows.len() < limit && self.postponed.first().is_some_and(|(until, _)| *until <= now) {
             rows.extend(self.postponed.pop_first().map(|(_, row)| row));
@@ -86,22 +98,23 @@ impl CallBacklog {
         Ok(rows)
     }
 
-    fn take_postdated(&mut self, view: &dyn RowView, limit: usize, now_ms: i64) -> Result<Vec<DueRow>> {
-        let Some(first) = self.postdated else { return Ok(Vec::new()) };
+    fn find_postdated(&mut self, view: &dyn RowView, limit: usize, now_ms: i64) -> Result<()> {
+        let Some(first) = self.postdated else { return Ok(()) };
         let returns = schema::load_returns(|keyspace, key| view.get(keyspace, key))?;
         let may_have_any = returns.0.iter().any(|one| now_ms < one.from_ms);
         let last_ms = if may_have_any { i64::MAX - 1 } else { now_ms };
         let scanned = self.scan(view, first.max((now_ms + 1, 0)), limit, last_ms)?;
 
-        let mut rows = Vec::new();
         for &(at_ms, id) in &scanned {
             let Some(row) = view.get(Keyspace::Entity, &schema::entity(Kind::Document, id))? else { continue };
-            if returns.is_postdated(&schema::decode_entity::<Document>(&row)?.0) {
-                rows.push((at_ms, id));
+            let document: Document = schema::decode_entity(&row)?.0;
+            let due_ms = at_ms - (document.updated_ms - returns.updated_ms(&document));
+            if due_ms < at_ms && (due_ms <= now_ms || self.advanced.len() < POSTPONED_MAX) {
+                self.advanced.insert((due_ms, (at_ms, id)));
             }
         }
         self.postdated = scanned.get(limit - 1).map(|(at_ms, id)| (*at_ms, id.saturating_add(1)));
-        Ok(rows)
+        Ok(())
     }
 
     /// Whether a further scan may find rows that are due.
@@ -174,7 +187,7 @@ mod tests {
 
     /// dbader/schedule#323: no job ran until the clock had reached its wrong time again.
     #[test]
-    fn the_calls_of_postdated_documents_are_due_at_once_and_other_future_ones_wait() {
+    fn the_calls_of_postdated_documents_keep_their_delay_and_other_future_ones_wait() {
         let (rows, mut batch) = (MemRows::new(), Batch::new(1));
         let returns = TimeReturns(vec![TimeReturn { index: 50, reign: 5, from_ms: 900, to_ms: 300 }]);
         batch.insert(Keyspace::Index, schema::RETURNS, schema::encode(&returns));
@@ -200,11 +213,14 @@ mod tests {
         }
         rows.commit(batch).unwrap();
 
-        let (mut backlog, mut taken) = (CallBacklog::new(LANE), Vec::new());
-        while backlog.is_behind(320) {
-            taken.extend(backlog.take(&*rows.view().unwrap(), 1, 320, NOW).unwrap());
-        }
-        assert_eq!(taken, [(810, 3), (2_000, 4)]);
+        let mut backlog = CallBacklog::new(LANE);
+        let mut taken_at = |now_ms| {
+            let scans = (0..9).flat_map(|_| backlog.take(&*rows.view().unwrap(), 1, now_ms, NOW).unwrap());
+            Vec::from_iter(scans.map(|(_, id)| id))
+        };
+        assert_eq!(taken_at(320), [3]);
+        assert!(!taken_at(1_399).contains(&4));
+        assert_eq!(taken_at(1_400), [4]);
     }
 
     #[test]
