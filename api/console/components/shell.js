@@ -44,6 +44,7 @@ export function Shell({ children }) {
   useLayoutEffect(() => void (shopTasks.value = tasks ?? { isUnknown }), [tasks, isUnknown]);
   const hasWarning =
     tasks?.disk_space ||
+    tasks?.time_in_doubt ||
     tasks?.in_maintenance ||
     tasks?.is_copy ||
     tasks?.restored_state_at ||

@@ -1,4 +1,4 @@
-// The warnings above every page: in a copy, after a restore, during maintenance, and while disk space is short.
+// The warnings above every page: in a copy, after a restore, during maintenance, and about the clock and disk space.
 
 import { time } from '../../browser/lib/format.js';
 import { t } from '../../browser/lib/i18n.js';
@@ -9,7 +9,7 @@ import { Banner } from './state.js';
 
 /**
  * @param {{ tasks: { disk_space?: string, in_maintenance?: boolean, is_copy?: boolean, restored_state_at?: string,
- *   paused_work?: number, recovery_file_outdated?: boolean } }} props
+ *   paused_work?: number, recovery_file_outdated?: boolean, time_in_doubt?: boolean } }} props
  */
 export default function ShopWarnings({ tasks }) {
   return html`
@@ -43,6 +43,18 @@ export default function ShopWarnings({ tasks }) {
           ${may('cluster:read') && html`
             <a class="nowrap" href=${href('/maintenance')}>
               ${t('Maintenance')}
+            </a>
+          `}
+        <//>
+      `}
+      ${tasks.time_in_doubt && route.value.path !== '/cluster' && html`
+        <${Banner}
+          tone="warn"
+          text=${t('The shop’s time differs from the server’s clock.')}
+          detail=${t('The shop sells, but dates may be wrong. Deadlines, payouts and invoices wait.')}>
+          ${may('cluster:read') && html`
+            <a class="nowrap" href=${href('/cluster')}>
+              ${t('Check the time')}
             </a>
           `}
         <//>

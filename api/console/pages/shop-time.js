@@ -3,6 +3,7 @@
 import { send, useResource } from '../lib/api.js';
 import { time } from '../../browser/lib/format.js';
 import { t } from '../../browser/lib/i18n.js';
+import { href } from '../../browser/lib/router.js';
 import { may } from '../lib/session.js';
 import { html, useState } from '../../browser/lib/ui.js';
 import { Button } from '../components/actions.js';
@@ -40,17 +41,40 @@ function ConfirmClock({ shopTime, onClose }) {
   `;
 }
 
-/** @param {TimeReturnPlan} plan */
-function postdatedPairs(plan) {
-  /** @type {[string, TimeReturnPlan['orders']][]} */
+/** @param {TimeReturnPlan | undefined} plan */
+function postdatedLists(plan) {
+  if (!plan) return [];
   const lists = [
-    [t('Unpaid orders that will expire late'), plan.unpaid_orders],
-    [t('Orders that have expired too early'), plan.cancelled_orders],
-    [t('Invoices with a wrong date'), plan.invoices],
+    { label: t('Unpaid orders that will expire late'), path: '/orders', ...plan.unpaid_orders },
+    { label: t('Orders that have expired too early'), path: '/orders', ...plan.cancelled_orders },
+    { label: t('Invoices with a wrong date'), path: '/invoices', ...plan.invoices },
   ];
-  const numbersText = (/** @type {TimeReturnPlan['orders']} */ { count, numbers }) =>
-    numbers.join(', ') + (count > numbers.length || !plan.is_complete ? ', …' : '');
-  return lists.filter(([, list]) => list.count > 0).map(([label, list]) => [label, numbersText(list)]);
+  return lists.filter(list => list.count > 0).map(list => ({ ...list, hasMore: list.count > list.numbers.length || !plan.is_complete }));
+}
+
+/** @param {{ lists: ReturnType<typeof postdatedLists> }} props */
+const PostdatedLists = ({ lists }) =>
+  lists.map(({ label, path, numbers, hasMore }) => html`
+    <div key=${label}>
+      <b>${label}</b>
+      <p class="line" data-wrap>
+        ${numbers.map(number => html`<a key=${number} href=${href(path, { q: number })}>${number}</a>`)}
+        ${hasMore && '…'}
+      </p>
+    </div>
+  `);
+
+function AfterReturn() {
+  const lists = postdatedLists(useResource('/cluster/time/postdated').data);
+  if (!lists.length) return null;
+  return html`
+    <${Card} title=${t('Time')}>
+      <div class="stack">
+        <p>${t('The shop was set back to the right time. Somebody should look at each of these.')}</p>
+        <${PostdatedLists} lists=${lists} />
+      </div>
+    <//>
+  `;
 }
 
 /** @param {{ shopTime: ShopTime, onClose: () => void }} props */
@@ -61,7 +85,6 @@ function ReturnTime({ shopTime, onClose }) {
   const problem = refusal ?? preview.error;
   const setBack = () =>
     run(() => send('POST', '/cluster/time/return', { to: plan?.to }).then(onClose), t('The shop has the right time again'));
-  const pairs = plan ? postdatedPairs(plan) : [];
   return html`
     <${Confirm}
       title=${t('Is the clock right?')}
@@ -75,15 +98,7 @@ function ReturnTime({ shopTime, onClose }) {
             time: moment(plan?.to ?? shopTime.clock_at),
           })}
         </p>
-        ${pairs.length > 0 && html`
-          <p>${t('Note these numbers first. Somebody should look at each of them.')}</p>
-          ${pairs.map(([label, numbers]) => html`
-            <div key=${label}>
-              <b>${label}</b>
-              <p>${numbers}</p>
-            </div>
-          `)}
-        `}
+        <${PostdatedLists} lists=${postdatedLists(plan)} />
       </div>
     <//>
   `;
@@ -94,7 +109,8 @@ export const useShopTime = () => /** @type {ShopTime | undefined} */ (useResourc
 /** @param {{ shopTime?: ShopTime }} props */
 export function TimeCard({ shopTime }) {
   const [isConfirming, setConfirming] = useState(false);
-  if (!shopTime || shopTime.state === 'AGREED') return null;
+  if (!shopTime) return null;
+  if (shopTime.state === 'AGREED') return shopTime.returns?.some(one => one.from > shopTime.shop_at) && html`<${AfterReturn} />`;
 
   const isAhead = shopTime.state === 'SHOP_AHEAD' || shopTime.state === 'CLOCK_BEHIND';
   const needsAnswer = shopTime.in_doubt || isAhead;

@@ -78,7 +78,9 @@ test('an administrator sees what a return of the time leaves, and sets the shop 
   const ahead = { state: 'SHOP_AHEAD', in_doubt: false, witnesses: [], leaps: [], returns: [], shop_at: from, clock_at: to };
   let hasReturned = false;
   await visitAsAdministrator('return');
-  await page.route('**/api/v2/cluster/time', route => (hasReturned ? route.continue() : route.fulfill({ json: ahead })));
+  const agreed = { ...ahead, state: 'AGREED', shop_at: to, returns: [{ from, to }] };
+  await page.route('**/api/v2/cluster/time', route => route.fulfill({ json: hasReturned ? agreed : ahead }));
+  await page.route('**/api/v2/cluster/time/postdated', route => route.fulfill({ json: { from, to, ...lists, is_complete: true } }));
   await page.route('**/api/v2/cluster/time/return', route => {
     hasReturned = route.request().method() === 'POST';
     return route.fulfill({ json: { from, to, ...lists, is_complete: true } });
@@ -90,7 +92,8 @@ test('an administrator sees what a return of the time leaves, and sets the shop 
   await dialog.getByText('1039').waitFor();
   await assertAccessible('/cluster');
   await dialog.getByRole('button', { name: 'Set the shop back' }).click();
-  await page.getByText('The shop is ahead of the right time').waitFor({ state: 'detached' });
+  await page.getByText('The shop was set back to the right time').waitFor();
+  await page.getByRole('region', { name: 'Time', exact: true }).getByText('1043').waitFor();
   await page.unrouteAll({ behavior: 'wait' });
 });
 

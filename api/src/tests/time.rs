@@ -215,8 +215,9 @@ async fn a_shop_whose_time_is_ahead_lets_everybody_sign_in_and_holds_its_jobs() 
     eventually("the end of the job", || !is_running()).await;
     bench.check_sign_in(&password).await;
 
-    let time = bench.send(confirm()).await.expect(200);
-    assert_eq!((&time["state"], &time["in_doubt"]), (&json!("SHOP_AHEAD"), &json!(false)));
+    bench.send(confirm()).await.problem(409, "INVALID_TRANSITION");
+    assert_eq!(bench.send(get("/api/v2/reports/tasks")).await.expect(200)["time_in_doubt"], true);
+    bench.return_time(&clock, 0).await;
     eventually("the job again", is_running).await;
 }
 

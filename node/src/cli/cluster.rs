@@ -103,4 +103,6 @@ pub enum TimeAction {
     Confirm,
     /// The shop is ahead: set its time back to that of the clocks
     Return,
+    /// List the orders and invoices that need a look after a return
+    Postdated,
 }

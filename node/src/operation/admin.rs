@@ -22,7 +22,7 @@ use crate::{
     joining::{invite, reader},
     operation::{
         access::{TIMEOUT, address, connect, resolve_admin},
-        time::{preview_text, returned_text, time_text},
+        time::{postdated_text, preview_text, returned_text, time_text},
     },
     running::peer_mark,
     setup::init,
@@ -88,6 +88,9 @@ pub async fn cluster(command: &ClusterCommand) -> anyhow::Result<()> {
         }
         ClusterCommand::Time { action: Some(TimeAction::Return), yes: true, access } => {
             show(access, &change(access, Method::POST, "/api/v2/cluster/time/return", None).await?, returned_text)
+        }
+        ClusterCommand::Time { action: Some(TimeAction::Postdated), access, .. } => {
+            show(access, &connect(access, TIMEOUT)?.get("/api/v2/cluster/time/postdated").await?, postdated_text)
         }
         ClusterCommand::Upgrade(args) => upgrade::upgrade(args).await,
         ClusterCommand::Transfer { to, access } => {

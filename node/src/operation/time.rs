@@ -51,12 +51,18 @@ pub fn preview_text(plan: &TimeReturnPlan) -> String {
 
 pub fn returned_text(plan: &TimeReturnPlan) -> String {
     let polls = "programs that poll by id or by `updated_gte` must reset their position; the change feed continues";
-    format!("the shop's time is {} again\n{polls}\n{}", restore::time_text(plan.to.ms()), left_text(plan))
+    let again = "`agora cluster time postdated` shows what needs a look again";
+    format!("the shop's time is {} again\n{polls}\n{again}\n{}", restore::time_text(plan.to.ms()), left_text(plan))
+}
+
+pub fn postdated_text(plan: &TimeReturnPlan) -> String {
+    let from = restore::time_text(plan.from.ms());
+    format!("the shop has returned from {from} to {}\n{}", restore::time_text(plan.to.ms()), left_text(plan))
 }
 
 fn left_text(plan: &TimeReturnPlan) -> String {
     let lists = [
-        (&plan.orders, "orders that keep their wrong date, and that reports count today"),
+        (&plan.orders, "orders that keep their wrong date, and stay above new ones in lists"),
         (&plan.unpaid_orders, "unpaid ones, which expire late: cancel them when their time to pay is over"),
         (&plan.cancelled_orders, "orders that have expired too early: tell their buyers"),
         (&plan.invoices, "invoices with a wrong date: correct them by credit notes"),

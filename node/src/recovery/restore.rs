@@ -192,7 +192,7 @@ pub fn restore_node(
     }
     text += &revocations::result_text(&revocations, &repeated);
     if contradict(header.created_ms, now_ms()?) && !config.backup.is_copy {
-        text += "after the start, run `agora cluster time confirm` if this host's clock is right; without a witness, the \
+        text += "after the start, follow the advice of `agora cluster time`; without a witness, the \
                  shop would sell by the backup's time for ten minutes\n";
     }
     // Release 0.8 would not archive the repeated entries.

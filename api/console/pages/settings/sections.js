@@ -100,7 +100,7 @@ const topics = () => [
   [
     t('Servers'),
     'server',
-    ['/cluster', t('Cluster'), t('nodes, leader, upgrade')],
+    ['/cluster', t('Cluster'), t('nodes, leader, upgrade, clock')],
     ['/backups', t('Backups'), t('bucket, S3, restore, recovery file')],
     ['/maintenance', t('Maintenance'), t('planned pauses')],
     ['/configuration', t('Configuration'), t('limits, timeouts, networks')],
@@ -111,8 +111,8 @@ const topics = () => [
   [
     t('Monitoring'),
     'chart-column',
-    ['/alerts', t('System alerts'), t('routes, silences, PagerDuty')],
-    ['/objectives', t('Objectives'), t('uptime, response times, SLO')],
+    ['/alerts', t('System alerts'), t('routes, silences, PagerDuty, heartbeat')],
+    ['/objectives', t('Objectives'), t('status page, outages, uptime, response times, SLO')],
     ['/log', t('Log'), t('errors and warnings of the nodes')],
     ['/actors', t('Actors'), t('busy objects, latest decisions')],
     ['/lanes', t('Provider calls'), t('waiting and failed calls')],

@@ -12,6 +12,7 @@ use super::*;
 use crate::tests::reconciliations::ShiftedClock;
 
 const RETURN: &str = "/api/v2/cluster/time/return";
+const POSTDATED: &str = "/api/v2/cluster/time/postdated";
 const AHEAD_MS: i64 = 40 * DAY_MS;
 
 impl Bench {
@@ -53,7 +54,9 @@ impl Bench {
 async fn a_return_keeps_every_order_and_number_and_names_those_that_need_staff() {
     let (world, clock) = with_shiftable_clock(pausable_world());
     let stopped = Bench::wary(&world, None).await;
-    stopped.send(get(RETURN)).await.problem(409, "INVALID_TRANSITION");
+    for path in [RETURN, POSTDATED] {
+        stopped.send(get(path)).await.problem(409, "INVALID_TRANSITION");
+    }
     let week = json!({"normal_order_overtime": "7d"});
     stopped.write(ask(Method::PATCH, "/api/v2/settings").json(&week).header("if-match", "*")).await.expect(200);
     let early = stopped.unpaid_order("EARLY").await;
@@ -75,6 +78,8 @@ async fn a_return_keeps_every_order_and_number_and_names_those_that_need_staff()
 
     let new = bench.sell(&sku, &buyer).await;
     assert_near(ms(&new["created_at"]), world.clock.wall_ms());
+    let again = bench.send(get(POSTDATED)).await.expect(200);
+    assert!(["orders", "unpaid_orders", "cancelled_orders"].iter().all(|list| again[list] == plan[list]), "{again}");
     bench.state.shop.shutdown().await;
     drop(bench);
 

@@ -108,6 +108,9 @@ struct TasksView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("enum" = ["low", "full"]))]
     disk_space: Option<&'static str>,
+    /// Present while deadlines, payouts and invoices wait, because the shop's time and its clocks differ.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    time_in_doubt: Option<bool>,
     /// Present during a maintenance window.
     #[serde(skip_serializing_if = "Option::is_none")]
     in_maintenance: Option<bool>,
@@ -347,6 +350,7 @@ async fn tasks(call: Call) -> ApiResult<Json<TasksView>> {
         underpriced: Some(underpriced.len()).filter(|count| *count > 0),
         underpriced_orders: underpriced.iter().take(UNDERPRICED_LISTED_MAX).cloned().map(Into::into).collect(),
         disk_space: disk_warning(&call.api),
+        time_in_doubt: call.api.shop.is_time_in_doubt().then_some(true),
         in_maintenance: call.api.shop.is_in_maintenance().then_some(true),
         is_copy: call.api.config.backups.is_copy.then_some(true),
         restored_state_at: restore.and_then(|(_, restore)| restore.restored_state_at),

@@ -67,6 +67,9 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::act(Method::POST, "/api/v2/cluster/time/return", "returnShopTime", return_time)
             .needs(Permission::ClusterWrite)
             .about("Sets back the time of a shop that is ahead. No order is lost, and sessions of that time end."),
+        Endpoint::get("/api/v2/cluster/time/postdated", Access::Admin, "getPostdated", read_postdated)
+            .needs(Permission::ClusterRead)
+            .about("Lists what the shop had done by a wrong time before its latest return."),
     ]
 }
 
@@ -208,6 +211,11 @@ async fn confirm(call: Call, _: NoBody) -> ApiResult<Json<ShopTime>> {
             let detail = "a witness contradicts the clocks, and the shop keeps the right time: repair NTP";
             return Err(Problem::new(Code::InvalidTransition, detail));
         }
+        (_, Some(gap)) if gap.return_ms().is_some() => {
+            let detail =
+                "the shop is ahead of the clocks, so its deadlines would come early: run `agora cluster time return`";
+            return Err(Problem::new(Code::InvalidTransition, detail));
+        }
         (_, Some(gap)) => {
             record::leap(api, gap, gap.clock_ms, Some(TimeVoucher::Operator)).await?;
             ask_leader(api, TimeQuery::Confirm { clock_ms: gap.clock_ms }).await?;
@@ -241,12 +249,25 @@ async fn plan_return(api: &ApiState) -> ApiResult<(TimeReturnPlan, usize)> {
     if earlier >= RETURNS_MAX {
         return refused("the time of this shop has returned too often: repair NTP, and let it slow down");
     }
-    let plan = api.shop.run_blocking(move || TimeReturnPlan::read(&view, log_ms, to_ms));
+    let plan = api.shop.run_blocking(move || TimeReturnPlan::read(&view, log_ms, to_ms, view.index()));
     Ok((plan.await.map_err(Problem::storage)??, earlier))
 }
 
 async fn preview_return(call: Call) -> ApiResult<Json<TimeReturnPlan>> {
     Ok(Json::new(&plan_return(&call.api).await?.0))
+}
+
+async fn read_postdated(call: Call) -> ApiResult<Json<TimeReturnPlan>> {
+    let view = record::latest_rows(&call.api).await?;
+    let Some(&latest) = view.time_returns()?.0.last() else {
+        return Err(Problem::new(
+            Code::InvalidTransition,
+            "the shop's time has never returned, so nothing is postdated",
+        ));
+    };
+    let plan =
+        call.api.shop.run_blocking(move || TimeReturnPlan::read(&view, latest.from_ms, latest.to_ms, latest.index));
+    Ok(Json::new(&plan.await.map_err(Problem::storage)??))
 }
 
 #[derive(Deserialize, JsonSchema)]

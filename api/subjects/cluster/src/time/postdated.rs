@@ -50,7 +50,7 @@ impl PostdatedList {
     }
 }
 
-/// The objects that have events after a log index.
+/// The objects that have events between two log indexes.
 #[derive(Default)]
 struct ChangedObjects {
     orders: BTreeSet<OrderId>,
@@ -59,11 +59,11 @@ struct ChangedObjects {
 }
 
 impl ChangedObjects {
-    fn read(view: &ReadView, mut after: u64) -> ApiResult<Self> {
+    fn read(view: &ReadView, mut after: u64, last: u64) -> ApiResult<Self> {
         let mut changed = Self::default();
         for _ in 0..READS_MAX {
             let page = view.feed_page(after, EVENTS_PER_READ)?;
-            for item in &page.items {
+            for item in page.items.iter().take_while(|item| item.index <= last) {
                 after = item.index;
                 match &item.fact.change {
                     Change::Order(id, _) => _ = changed.orders.insert(*id),
@@ -73,7 +73,7 @@ impl ChangedObjects {
                     _ => {}
                 }
             }
-            if !page.more {
+            if !page.more || page.items.last().is_some_and(|item| item.index > last) {
                 return Ok(Self { is_complete: true, ..changed });
             }
         }
@@ -88,8 +88,9 @@ fn has_expired_early(order: &Order, right_ms: i64) -> bool {
 }
 
 impl TimeReturnPlan {
-    pub(super) fn read(view: &ReadView, from_ms: i64, to_ms: i64) -> ApiResult<Self> {
-        let changed = ChangedObjects::read(view, view.index_at(to_ms)?.max(view.archived_through()?))?;
+    /// `last` is the log index up to which the shop was ahead.
+    pub(super) fn read(view: &ReadView, from_ms: i64, to_ms: i64, last: u64) -> ApiResult<Self> {
+        let changed = ChangedObjects::read(view, view.index_at(to_ms - 1)?.max(view.archived_through()?), last)?;
         let mut plan = Self {
             from: Timestamp::clamped(from_ms),
             to: Timestamp::clamped(to_ms),
