@@ -18,8 +18,10 @@ use crate::{delivery::MonitorClient, policy::lineage_text};
 /// Uptime Kuma expects a call every minute by default, and Healthchecks accepts five in that time.
 const INTERVAL: Duration = Duration::from_secs(20);
 const CALL_TIMEOUT: Duration = Duration::from_secs(10);
+/// Number of failed calls in a row that are not reported, unless none has succeeded.
+const TOLERATED: u32 = 2;
 
-/// Whether the last call has failed.
+/// Whether the calls fail.
 struct HeartbeatFailure(AtomicBool);
 
 impl Part for HeartbeatFailure {
@@ -36,11 +38,12 @@ pub fn start(api: &ApiState) {
 pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
     let is_leader = api.shop.cluster().journal().reign().is_some();
     let is_failing = is_leader && api.part::<HeartbeatFailure>().0.load(Ordering::Relaxed);
-    page.gauge("agora_heartbeat_failing", "1 on a leader whose last heartbeat was not accepted.", is_failing.into());
+    page.gauge("agora_heartbeat_failing", "1 on a leader whose heartbeats are not accepted.", is_failing.into());
 }
 
 async fn beat(api: ApiState) -> JobResult {
     let mut changes = api.shop.watch_document(AlertRouting::KIND.only_id());
+    let mut tolerated = 0;
     loop {
         let stored = api.shop.read_local().map_err(|error| error.to_string())?.content(AlertRouting::KIND.only_id());
         let routing: AlertRouting = stored.map_err(|error| error.to_string())?.unwrap_or_default();
@@ -53,10 +56,18 @@ async fn beat(api: ApiState) -> JobResult {
 
         let next = Instant::now() + INTERVAL;
         if takes_orders(&api) {
-            note(&api, call(&api, encrypted).await);
+            match call(&api, encrypted).await {
+                Err(_) if tolerated > 0 => tolerated -= 1,
+                result => {
+                    tolerated = if result.is_ok() { TOLERATED } else { 0 };
+                    note(&api, result);
+                }
+            }
         }
-        // The timeout is the usual end of this wait.
-        let _ = timeout_at(next, changes.changed()).await;
+        // An owner who has mistyped the address must see that at once.
+        if timeout_at(next, changes.changed()).await.is_ok() {
+            tolerated = 0;
+        }
     }
 }
 
