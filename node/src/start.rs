@@ -10,7 +10,7 @@
 //! - **Continuing could do harm**: one line gives the reason, and the exit code is not 0. A panic
 //!   is of this kind: it is a bug, and the other nodes continue.
 //!
-//! After a full disk, and after damage on a node without peers, it [starts again](failure) by itself.
+//! After a full disk, lost settings, and damage on a node without peers, it [starts again](failure) by itself.
 
 use std::{
     cell::Cell, future::Future, io::Read, os::unix::fs::PermissionsExt, path::Path, pin::pin, process, sync::Arc,
@@ -35,7 +35,7 @@ use crate::{
     rehearsal,
     running::{
         alone, archived_shop,
-        failure::{self, DamagedRows},
+        failure::{self, DamagedRows, LostSettings},
         fence,
         guard::InspectedFile,
         later_voters,
@@ -232,12 +232,16 @@ async fn serve(
         }
         why
     };
-    let mut damaged = None;
+    let mut restart_reason = None;
     let why = tokio::select! {
         why = stop => why,
         found = DamagedRows::found(config, &shop) => {
-            damaged = Some(found);
+            restart_reason = Some(anyhow!(found));
             "the rows are damaged"
+        }
+        found = LostSettings::found(config, &state, &running) => {
+            restart_reason = Some(anyhow!(found));
+            "the public ports are missing"
         }
         Ok(()) = promotion.changed() => "this standby is being promoted",
         reason = shop.cluster().fatal() => return Err(fatal(config, &shop, &reason)),
@@ -261,8 +265,8 @@ async fn serve(
         tracing::warn!("some requests did not finish in time; closing their connections");
     }
     tracing::info!("stopped");
-    if let Some(damaged) = damaged {
-        return Err(damaged.into());
+    if let Some(reason) = restart_reason {
+        return Err(reason);
     }
     let promoted = promotion.borrow().clone();
     promoted.map_or(Ok(()), |own| fence::restart_promoted(config, &own))

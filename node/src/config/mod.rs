@@ -46,6 +46,7 @@ pub use tls::{IssuerSettings, PortTls, TlsSettings};
 use values::EffectiveValues;
 
 pub const SERVICE_FOLDER: &str = "/etc/agora";
+pub const SERVICE_DATA: &str = "/var/lib/agora";
 pub const SERVICE_FILE: &str = "/etc/agora/node.toml";
 /// Placeholder for secrets in the example files. It is rejected.
 pub const PLACEHOLDER: &str = "run-agora-init-to-make-this-secret";

@@ -6,6 +6,7 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt::Write,
+    path::Path,
 };
 
 use agora_api::responses::{
@@ -24,7 +25,7 @@ use super::{
 };
 use crate::{
     cli::ClusterAccess,
-    config::ConfigError,
+    config::{ConfigError, SERVICE_DATA, SERVICE_FILE},
     operation::configure::findings_of_file,
     operation::resume::pause_text,
     running::guard::InspectedFile,
@@ -72,11 +73,22 @@ const OF_EACH_NODE: [(&str, Examine); 4] = [
 pub async fn run(access: &ClusterAccess) -> anyhow::Result<()> {
     let file = access.config.as_deref().map(InspectedFile::read);
     let loaded = file.as_ref().and_then(|file| file.loaded.as_ref().ok()).map(|(config, _)| config);
+    if let Some(advice) =
+        access.config.as_deref().filter(|_| loaded.is_none()).and_then(crate::tls::lost_authority_advice)
+    {
+        anyhow::bail!(advice);
+    }
+
     let in_file = file.as_ref().map(findings_of_file).unwrap_or_default();
     let survey = Survey::take(access, loaded).await.inspect_err(|error| {
         // They may be the reason why no node runs.
         for problem in in_file.iter().filter(|_| !error.is::<ConfigError>()) {
             stderr::say(&format!("warning: {problem}"));
+        }
+        if access.config.is_none() && has_service_lost_its_file() {
+            stderr::say(&format!(
+                "warning: {SERVICE_FILE} is lost: `sudo agora restore FILE` writes it from the recovery file"
+            ));
         }
     })?;
 
@@ -103,6 +115,10 @@ pub async fn run(access: &ClusterAccess) -> anyhow::Result<()> {
     print(&out)?;
     ensure!(errors == 0, "the cluster needs attention: {}", counted(errors, ERROR));
     Ok(())
+}
+
+fn has_service_lost_its_file() -> bool {
+    Path::new(SERVICE_DATA).join("log.redb").exists() && !Path::new(SERVICE_FILE).exists()
 }
 
 /// These are only warnings, because the node may have another user, environment or host than this command.

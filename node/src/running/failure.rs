@@ -1,13 +1,19 @@
 //! What follows when a node fails: it returns by itself if a new start can help, and leaves its reason for
 //! `agora doctor`.
 
-use std::{env, fs, io, thread, time::Duration};
+use std::{env, fs, io, net::TcpStream, thread, time::Duration};
 
 use agora_actors::Shop;
+use agora_api::ApiState;
 use agora_raft::Health;
 
-use super::{fence, peer_mark};
-use crate::{cli::StartArgs, config::Config, explain, terminal::stderr};
+use super::{fence, peer_mark, reload::RunningConfig};
+use crate::{
+    cli::StartArgs,
+    config::{Config, shared},
+    explain,
+    terminal::stderr,
+};
 
 /// Contains the reason why the node has last stopped, until it has started again.
 const REASON_FILE: &str = "stopped.txt";
@@ -43,6 +49,24 @@ impl DamagedRows {
             Some(damaged) => damaged,
             None => std::future::pending().await,
         }
+    }
+}
+
+/// The reason why a node whose cache has lacked the shop's public addresses stops in order to start again.
+#[derive(Debug, thiserror::Error)]
+#[error("the cache of the shared settings has lacked http.public; starting again, to open those ports")]
+pub struct LostSettings;
+
+impl LostSettings {
+    /// Returns once the cache has them again. The heartbeat would continue while no buyer can connect.
+    pub async fn found(config: &Config, api: &ApiState, running: &RunningConfig) -> Self {
+        let stored = api.shop.read_local().ok().and_then(|view| shared::of_rows(&view, &api.config.keyring).ok());
+        if !config.http.public.is_empty() || !stored.is_some_and(|values| values.contains_key("http.public")) {
+            return std::future::pending().await;
+        }
+
+        running.public_changed.notified().await;
+        Self
     }
 }
 
@@ -92,6 +116,11 @@ pub fn handle(config: &Config, args: &StartArgs, error: anyhow::Error) -> anyhow
         return error.context(fence::restart(words, &[(REPAIRS, &(repairs() + 1).to_string())]));
     }
 
+    if error.is::<LostSettings>() {
+        stderr::say(&format!("agora: {error}"));
+        return error.context(fence::restart(words, &[]));
+    }
+
     // A second process must not speak for the one that runs.
     let is_second = matches!(error.downcast_ref(), Some(agora_storage::Error::Locked { .. }));
     if !is_second && !peer_mark::is_empty(&config.data_dir) {
@@ -109,5 +138,17 @@ pub fn forget_reason(config: &Config) {
 /// Returns why the node of this host does not run, as far as its files tell.
 pub fn reason(config: &Config) -> Option<String> {
     let refusal = || fence::check(config).and_then(|()| peer_mark::check(config)).err().map(|error| explain(&error));
-    lack_of_room(config).or_else(refusal).or_else(|| fs::read_to_string(config.data_dir.join(REASON_FILE)).ok())
+    let noted = || fs::read_to_string(config.data_dir.join(REASON_FILE)).ok();
+    lack_of_room(config).or_else(refusal).or_else(noted).or_else(|| ended_from_outside(config))
+}
+
+fn ended_from_outside(config: &Config) -> Option<String> {
+    let refusal = TcpStream::connect(config.http.listen.to_string()).err()?;
+    let is_down = refusal.kind() == io::ErrorKind::ConnectionRefused && peer_mark::is_alone(config);
+    let start = if config.is_service() {
+        "sudo systemctl restart agora".to_owned()
+    } else {
+        format!("agora start --config {}", config.path.display())
+    };
+    is_down.then(|| format!("unless it is still starting, it was stopped or killed: run `{start}`"))
 }

@@ -37,6 +37,8 @@ pub struct RunningConfig {
     tls: Arc<NodeTls>,
     /// Remembers one SIGHUP that arrives during the start or another reload.
     pub hangup: Notify,
+    /// Remembers a reload after which `http.public` waits for a restart.
+    pub public_changed: Notify,
     keys_read: Notify,
     /// Held during a whole reload, which may wait for a secret's command.
     turn: Mutex<()>,
@@ -77,6 +79,7 @@ impl RunningConfig {
             path: config.path.clone(),
             tls,
             hangup: Notify::new(),
+            public_changed: Notify::new(),
             keys_read: Notify::new(),
             turn: Mutex::new(()),
             state: Mutex::new(state),
@@ -192,6 +195,9 @@ impl ConfigFile for RunningConfig {
                 crate::recovery::former_store::publish(api, &config);
                 // Logs the outcome before a new level can hide it.
                 self.state().adopt(&config);
+                if self.last_reload().needs_restart.iter().any(|key| key == "http.public") {
+                    self.public_changed.notify_one();
+                }
                 logs::reload(&config);
                 self.publish_exposed_keys(api);
                 shared_settings::announce_reload(api);

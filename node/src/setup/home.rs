@@ -14,7 +14,7 @@ use super::systemd;
 use crate::{
     cli::StartArgs,
     config::{
-        Config, SERVICE_FOLDER,
+        Config, SERVICE_DATA, SERVICE_FOLDER,
         keys::{self, Setting},
     },
     running::peer_mark::has_data,
@@ -78,7 +78,7 @@ impl Home {
 
     /// Returns `node.data_dir` for a new file.
     pub fn data_dir_setting(&self) -> &'static str {
-        if self.is_service() { "/var/lib/agora" } else { "data" }
+        if self.is_service() { SERVICE_DATA } else { "data" }
     }
 
     pub fn data_dir(&self) -> PathBuf {

@@ -23,7 +23,9 @@ pub use self::{
     authority::Authority,
     client::{client, pinned_client},
     issuer::pin,
-    preparation::{CA_FILE, CA_KEY_FILE, can_prepare, prepare, replace_lost_authority, write_authority},
+    preparation::{
+        CA_FILE, CA_KEY_FILE, can_prepare, lost_authority_advice, prepare, replace_lost_authority, write_authority,
+    },
 };
 use self::{http::HttpTls, peers::PeerNet, public::PublicTls};
 use crate::config::{AcmeSettings, TlsSettings};

@@ -50,14 +50,16 @@ fn has_lost_authority(config: &Config) -> bool {
     uses_own_key && peer_mark::is_alone(config) && own_key.try_exists().is_ok_and(|exists| !exists)
 }
 
+/// Returns what helps a node without peers that has lost its CA.
+pub fn lost_authority_advice(file: &Path) -> Option<String> {
+    Config::load_access(file).filter(has_lost_authority)?;
+    Some(format!("{CA_KEY_FILE} is lost; a start makes a new one, and for the service `sudo agora service install`"))
+}
+
 /// Gives a node without peers a new CA if it has lost that of [`prepare`]. Returns whether it did.
 pub fn replace_lost_authority(file: &Path) -> anyhow::Result<bool> {
-    if !Config::load_access(file).is_some_and(|config| has_lost_authority(&config)) {
-        return Ok(false);
-    }
-
-    let advice = "for the service, `sudo agora service install` makes one";
-    write_authority(file, &Authority::new()?).with_context(|| format!("{CA_KEY_FILE} is lost; {advice}"))?;
+    let Some(advice) = lost_authority_advice(file) else { return Ok(false) };
+    write_authority(file, &Authority::new()?).context(advice)?;
     stderr::say(&format!(
         "warning: {CA_KEY_FILE} was lost, so this node has a new CA: programs need the new {CA_FILE}"
     ));

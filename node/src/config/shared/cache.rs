@@ -49,7 +49,7 @@ impl SettingsCache {
     /// Reports damage until the operator has seen it: the cluster cannot replace inherited values.
     pub fn fault(&self) -> Option<String> {
         let path = if self.is_damaged() { self.path() } else { self.data_dir.join(DAMAGED_FILE) };
-        let advice = "compare `agora config show` with another node, delete the file, and reload";
+        let advice = "check what `agora config show` prints, delete the file, and reload";
         path.exists().then(|| format!("{} is unreadable, so settings may be missing: {advice}", path.display()))
     }
 
