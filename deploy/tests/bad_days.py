@@ -8,6 +8,7 @@ The data is on an ext4 file system of its own. Needs root, and Debian's packages
 """
 
 import argparse
+import ctypes
 import fcntl
 import json
 import os
@@ -23,7 +24,7 @@ import time
 from collections import Counter
 from collections.abc import Callable
 from contextlib import suppress
-from datetime import datetime
+from datetime import datetime, timedelta
 from http.client import HTTPException
 from pathlib import Path
 
@@ -33,6 +34,7 @@ from nodes import Node, fetch, wait
 
 AGORA = str(Path(nodes.AGORA).resolve())
 FAKETIME = next(Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"))
+CLONE_NEWNS = 0x2_0000
 EXT4_IOC_SHUTDOWN = 0x8004587D
 NO_LOG_FLUSH = 2
 DISK_BYTES = 512 << 20
@@ -161,9 +163,9 @@ class LoneShop:
             words = self.advice(words)
         raise AssertionError("the advice leads nowhere")
 
-    def order(self) -> None:
+    def order(self, ahead_s: int = 0) -> None:
         placed = self.node.api("/orders", {"user_id": self.buyer, "items": [{"sku_id": self.sku, "quantity": 1}]})
-        self.orders[placed["id"]] = datetime.fromisoformat(placed["created_at"])
+        self.orders[placed["id"]] = datetime.fromisoformat(placed["created_at"]) - timedelta(seconds=ahead_s)
         assert abs(self.orders[placed["id"]].timestamp() - time.time()) < 60, placed["created_at"]
 
     def sell(self, count: int) -> None:
@@ -297,6 +299,26 @@ def wrong_clock(shop: LoneShop) -> str:
     return f"{offset}, {shop.stop_somehow()}"
 
 
+def confirmed_wrong_clock(shop: LoneShop) -> str:
+    def advises(command: str) -> bool:
+        shop.printed = ""
+        return shop.succeeds("cluster", "time") and f"`agora cluster time {command}`" in shop.printed
+
+    shop.set_clock("+2h")
+    wait("the doubt", lambda: advises("confirm"))
+    assert shop.succeeds("cluster", "time", "confirm")
+    shop.order(ahead_s=7_200)
+    stop = shop.stop_somehow()
+    shop.set_clock("+0")
+    shop.bring_back()
+
+    wait("the advice to return", lambda: advises("return"))
+    assert not shop.succeeds("cluster", "time", "return") and "--yes" in shop.printed
+    assert shop.succeeds("cluster", "time", "return", "--yes")
+    shop.sell(1)
+    return stop
+
+
 FAULTS: dict[Callable[[LoneShop], str], int] = {
     flipped_bit: 9,
     missing_file: 6,
@@ -304,6 +326,7 @@ FAULTS: dict[Callable[[LoneShop], str], int] = {
     power_loss: 2,
     full_disk: 1,
     wrong_clock: 1,
+    confirmed_wrong_clock: 1,
 }
 
 
@@ -328,6 +351,9 @@ def main() -> None:
     parser.add_argument("--port", type=int, default=15200)
     args = parser.parse_args()
 
+    # A copy of the mount in another namespace would keep a disk that has lost its power from returning.
+    assert ctypes.CDLL(None).unshare(CLONE_NEWNS) == 0, "this test needs root"
+    system("mount", "--make-rprivate", "/")
     # Otherwise a timeout would leave the disk mounted.
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     outcomes: Counter[str] = Counter()
