@@ -9,10 +9,12 @@
 # --workspace` makes both.
 #
 # With a number in AGORA_TURN, it runs a quarter of the test files: four numbers in a row run all. Every turn
-# has the walk through a whole sale and return, and AGORA_TURN=sale has only that.
+# has the walk through a whole sale and return, and AGORA_TURN=sale has only that. AGORA_TURN=engines walks through
+# them in Firefox and WebKit, and needs geckodriver (Debian has the rest: firefox-esr webkit2gtk-driver xvfb xauth).
 set -euo pipefail
 
-[[ "${AGORA_TURN:-0}" =~ ^([0-9]+|sale)$ ]] || { echo "AGORA_TURN must be a number or 'sale', not $AGORA_TURN" >&2; exit 1; }
+[[ "${AGORA_TURN:-0}" =~ ^([0-9]+|sale|engines)$ ]] ||
+    { echo "AGORA_TURN must be a number, 'sale' or 'engines', not $AGORA_TURN" >&2; exit 1; }
 
 here=$(cd "$(dirname "$0")" && pwd)
 agora=$(realpath "${AGORA_NODE:-$here/../../target/debug/agora}")
@@ -114,6 +116,8 @@ if [[ -z "${AGORA_TURN:-}" ]]; then
     npm test
 elif [[ "$AGORA_TURN" == sale ]]; then
     sale_and_return
+elif [[ "$AGORA_TURN" == engines ]]; then
+    run_tests tests/engines.mjs
 else
     # The quarters take about equally long. Tests share the shop, so the sale keeps its place in their order.
     case $((10#$AGORA_TURN % 4)) in
