@@ -103,6 +103,7 @@ class BadDays:
     def a_full_disk_gets_room(self) -> None:
         self.server.sh(FILL)
         time.sleep(20)
+        await_complaint(self.server, "disk")
         self.server.sh(f"rm {STATE}/filler")
         began = time.monotonic()
         wait("a cart", lambda: client().send("/api/v2/carts", {}, Idempotency_Key="cart")[0].status == 201)
@@ -111,6 +112,7 @@ class BadDays:
 
     def an_old_log_entry_is_damaged(self) -> None:
         self.flip_bit("*/log.segments/*", 5_000)
+        wait("the repair", lambda: "log_mended" in self.server.journal())
 
     def rows_are_damaged_after_a_restore_has_purged_the_log(self) -> None:
         index = self.shop.order()["log_index"]

@@ -239,7 +239,7 @@ async fn serve(
             restart_reason = Some(anyhow!(found));
             "the rows are damaged"
         }
-        found = LostSettings::found(config, &state, &running) => {
+        found = LostSettings::found(config, &running) => {
             restart_reason = Some(anyhow!(found));
             "the public ports are missing"
         }

@@ -143,6 +143,8 @@ pub struct Config {
     pub warnings: Vec<String>,
     /// The warnings about shared values that this node ignores or has lost.
     pub shared_faults: Vec<String>,
+    /// Whether `http.public` is ignored, because the shared settings lack the shop's domain.
+    pub has_lost_domain: bool,
 }
 
 /// The keys that are valid beside the others during a change.
@@ -519,6 +521,7 @@ fn validate(path: &Path, reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Op
         values: EffectiveValues::default(),
         has_secrets: false,
         shared_faults: Vec::new(),
+        has_lost_domain: false,
         warnings: reader.take_warnings(),
     })
 }

@@ -86,7 +86,8 @@ impl Survey {
             }
         }
         let Some(newest) = given.values().max_by_key(|node| node.status.applied_index) else {
-            if let Some(reason) = loaded.filter(|_| access.endpoints.is_empty()).and_then(failure::reason) {
+            let own = loaded.filter(|_| access.endpoints.is_empty());
+            if let Some(reason) = own.and_then(failure::reason).or_else(|| failure::ended_from_outside(own?)) {
                 anyhow::bail!("the node of this host does not run: {reason}");
             }
             anyhow::bail!(

@@ -4,16 +4,10 @@
 use std::{env, fs, io, net::TcpStream, thread, time::Duration};
 
 use agora_actors::Shop;
-use agora_api::ApiState;
 use agora_raft::Health;
 
 use super::{fence, peer_mark, reload::RunningConfig};
-use crate::{
-    cli::StartArgs,
-    config::{Config, shared},
-    explain,
-    terminal::stderr,
-};
+use crate::{cli::StartArgs, config::Config, explain, terminal::stderr};
 
 /// Contains the reason why the node has last stopped, until it has started again.
 const REASON_FILE: &str = "stopped.txt";
@@ -52,16 +46,15 @@ impl DamagedRows {
     }
 }
 
-/// The reason why a node whose cache has lacked the shop's public addresses stops in order to start again.
+/// The reason why a node whose cache has lacked the shop's domain stops in order to start again.
 #[derive(Debug, thiserror::Error)]
-#[error("the cache of the shared settings has lacked http.public; starting again, to open those ports")]
+#[error("the shop's domain is known again; starting again, to open the public ports")]
 pub struct LostSettings;
 
 impl LostSettings {
-    /// Returns once the cache has them again. The heartbeat would continue while no buyer can connect.
-    pub async fn found(config: &Config, api: &ApiState, running: &RunningConfig) -> Self {
-        let stored = api.shop.read_local().ok().and_then(|view| shared::of_rows(&view, &api.config.keyring).ok());
-        if !config.http.public.is_empty() || !stored.is_some_and(|values| values.contains_key("http.public")) {
+    /// Returns once the cache has the domain again. The heartbeat would continue while no buyer can connect.
+    pub async fn found(config: &Config, running: &RunningConfig) -> Self {
+        if !config.has_lost_domain {
             return std::future::pending().await;
         }
 
@@ -139,10 +132,11 @@ pub fn forget_reason(config: &Config) {
 pub fn reason(config: &Config) -> Option<String> {
     let refusal = || fence::check(config).and_then(|()| peer_mark::check(config)).err().map(|error| explain(&error));
     let noted = || fs::read_to_string(config.data_dir.join(REASON_FILE)).ok();
-    lack_of_room(config).or_else(refusal).or_else(noted).or_else(|| ended_from_outside(config))
+    lack_of_room(config).or_else(refusal).or_else(noted)
 }
 
-fn ended_from_outside(config: &Config) -> Option<String> {
+/// Returns the advice for a node without peers that does not run, and has left no reason.
+pub fn ended_from_outside(config: &Config) -> Option<String> {
     let refusal = TcpStream::connect(config.http.listen.to_string()).err()?;
     let is_down = refusal.kind() == io::ErrorKind::ConnectionRefused && peer_mark::is_alone(config);
     let start = if config.is_service() {

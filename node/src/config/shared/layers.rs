@@ -61,6 +61,7 @@ fn without_public_ports(
 
     let mut config = tolerant(path, &file, settings).ok()?;
     config.shared_faults.push(format!("the public ports stay closed: {}", masked(&problem.text)));
+    config.has_lost_domain = true;
     Some(config)
 }
 
