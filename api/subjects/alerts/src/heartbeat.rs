@@ -18,7 +18,7 @@ use crate::{delivery::MonitorClient, policy::lineage_text};
 /// Uptime Kuma expects a call every minute by default, and Healthchecks accepts five in that time.
 const INTERVAL: Duration = Duration::from_secs(20);
 const CALL_TIMEOUT: Duration = Duration::from_secs(10);
-/// Number of failed calls in a row that are not reported, unless none has succeeded.
+/// Number of failed calls in a row that are not reported, except after a change of the routing.
 const TOLERATED: u32 = 2;
 
 /// Whether the calls fail.
@@ -43,7 +43,7 @@ pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
 
 async fn beat(api: ApiState) -> JobResult {
     let mut changes = api.shop.watch_document(AlertRouting::KIND.only_id());
-    let mut tolerated = 0;
+    let mut tolerated = TOLERATED;
     loop {
         let stored = api.shop.read_local().map_err(|error| error.to_string())?.content(AlertRouting::KIND.only_id());
         let routing: AlertRouting = stored.map_err(|error| error.to_string())?.unwrap_or_default();
@@ -51,6 +51,7 @@ async fn beat(api: ApiState) -> JobResult {
         let Some(encrypted) = routing.encrypted_heartbeat_url.filter(|_| routing.lineage == lineage_text(&api)) else {
             note(&api, Ok(()));
             changes.changed().await;
+            tolerated = 0;
             continue;
         };
 
