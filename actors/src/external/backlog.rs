@@ -37,7 +37,7 @@ pub(super) struct CallBacklog {
     overflow: Option<(Duration, DueRow)>,
     /// The first row that was not checked for a postdated document; `None` after the last.
     postdated: Option<DueRow>,
-    /// The rows of postdated documents, each after the log time at which it is due. Further ones come late.
+    /// The rows of postdated documents, each after the log time at which it is due.
     advanced: BTreeSet<(i64, DueRow)>,
 }
 
@@ -98,8 +98,13 @@ impl CallBacklog {
         Ok(rows)
     }
 
+    /// The search pauses while too many rows are remembered.
+    fn next_postdated(&self) -> Option<DueRow> {
+        self.postdated.filter(|_| self.advanced.len() < POSTPONED_MAX)
+    }
+
     fn find_postdated(&mut self, view: &dyn RowView, limit: usize, now_ms: i64) -> Result<()> {
-        let Some(first) = self.postdated else { return Ok(()) };
+        let Some(first) = self.next_postdated() else { return Ok(()) };
         let returns = schema::load_returns(|keyspace, key| view.get(keyspace, key))?;
         let may_have_any = returns.0.iter().any(|one| now_ms < one.from_ms);
         let last_ms = if may_have_any { i64::MAX - 1 } else { now_ms };
@@ -109,7 +114,7 @@ impl CallBacklog {
             let Some(row) = view.get(Keyspace::Entity, &schema::entity(Kind::Document, id))? else { continue };
             let document: Document = schema::decode_entity(&row)?.0;
             let due_ms = at_ms - (document.updated_ms - returns.updated_ms(&document));
-            if due_ms < at_ms && (due_ms <= now_ms || self.advanced.len() < POSTPONED_MAX) {
+            if due_ms < at_ms {
                 self.advanced.insert((due_ms, (at_ms, id)));
             }
         }
@@ -119,7 +124,7 @@ impl CallBacklog {
 
     /// Whether a further scan may find rows that are due.
     pub(super) fn is_behind(&self, now_ms: i64) -> bool {
-        self.cursor.0 <= now_ms || self.postdated.is_some()
+        self.cursor.0 <= now_ms || self.next_postdated().is_some()
     }
 
     /// Returns the approximate number of waiting calls, and the age of the oldest in milliseconds.

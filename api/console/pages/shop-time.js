@@ -15,6 +15,9 @@ import { Banner } from '../components/state.js';
 /** @typedef {import('../../browser/types').ShopTime} ShopTime */
 /** @typedef {import('../../browser/types').TimeReturnPlan} TimeReturnPlan */
 
+/** Minimum time for which the lists of a return are shown. */
+const LISTED_MS = 30 * 86_400_000;
+
 /** @param {string} at */
 const moment = at => time(at, { dateStyle: 'medium', timeStyle: 'short' });
 
@@ -64,6 +67,10 @@ const PostdatedLists = ({ lists }) =>
     </div>
   `);
 
+/** @param {ShopTime} shopTime */
+const hasRecentReturn = ({ returns, shop_at }) =>
+  returns?.some(one => one.from > shop_at || Date.parse(shop_at) - Date.parse(one.to) < LISTED_MS);
+
 function AfterReturn() {
   const lists = postdatedLists(useResource('/cluster/time/postdated').data);
   if (!lists.length) return null;
@@ -110,7 +117,7 @@ export const useShopTime = () => /** @type {ShopTime | undefined} */ (useResourc
 export function TimeCard({ shopTime }) {
   const [isConfirming, setConfirming] = useState(false);
   if (!shopTime) return null;
-  if (shopTime.state === 'AGREED') return shopTime.returns?.some(one => one.from > shopTime.shop_at) && html`<${AfterReturn} />`;
+  if (shopTime.state === 'AGREED') return hasRecentReturn(shopTime) && html`<${AfterReturn} />`;
 
   const isAhead = shopTime.state === 'SHOP_AHEAD' || shopTime.state === 'CLOCK_BEHIND';
   const needsAnswer = shopTime.in_doubt || isAhead;

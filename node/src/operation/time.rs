@@ -69,7 +69,7 @@ fn left_text(plan: &TimeReturnPlan) -> String {
     ];
     let mut text = String::from_iter(lists.map(|(list, meaning)| list_text(list, meaning)));
     if !plan.is_complete {
-        text.push_str("\nthere may be more: only the first events of that time were read\n");
+        text.push_str("\nthere may be more: not all events of that time were read\n");
     }
     text
 }

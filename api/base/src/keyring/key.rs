@@ -76,7 +76,7 @@ impl RingKey {
         let retired = state.key(&id).filter(|key| key.status >= KeyStage::Retired);
         Self {
             status: state.status_of(&id),
-            retired: retired.map(|key| (key.since.ms(), key.since_index)),
+            retired: retired.map(|key| (returns.entry_ms(key.since_index, key.since.ms()), key.since_index)),
             returns: returns.clone(),
             secret: secret.to_owned(),
             derived: CONTEXTS.map(|context| blake3::derive_key(context, secret.as_bytes())),

@@ -92,10 +92,10 @@ impl Keyring {
     pub fn follow(&self, view: &ReadView) -> agora_storage::Result<()> {
         let Some(document) = view.document::<KeyringState>(KeyringState::KIND.only_id().into())? else { return Ok(()) };
         let state = document.read().map_err(|error| agora_storage::Error::corrupt(error.to_string()))?;
+        let returns = view.time_returns()?.clone();
         let mut set = self.0.set.write();
-        if document.version > set.version() {
+        if (document.version, returns.0.len()) > (set.version(), set.origins.returns.0.len()) {
             let (version, changed_ms) = (document.version, document.updated_ms);
-            let returns = view.time_returns()?.clone();
             *set = self.adopted(KeySet::of(KeyOrigins { state, version, changed_ms, returns, ..set.origins.clone() }));
         }
         Ok(())

@@ -56,11 +56,14 @@ fn invitation(mails: &Mails, customer: &Stored<Customer>) -> [DocumentRequest; 2
 
 /// Returns the time of the latest invitation that was not accepted yet.
 fn last_invitation(view: &ReadView) -> ApiResult<Option<Timestamp>> {
-    let latest = view.document_ids_between::<Customer>(Customer::invited(i64::MAX), Customer::invited(0)).next();
-    let document = latest.transpose()?.map_or(Ok(None), |id| view.document::<Customer>(id.into()))?;
-    let returns = view.time_returns()?;
-    let Some(document) = document.filter(|document| !returns.is_postdated(document)) else { return Ok(None) };
-    Ok(document.read::<Customer>()?.invited_at)
+    // After a return, the times that are nearer to the wrong one are postdated.
+    let now_ms = view.state().log_time_ms;
+    let wrong_ms = view.time_returns()?.0.iter().map(|one| one.from_ms).filter(|from_ms| *from_ms > now_ms).min();
+    let until_ms = wrong_ms.map_or(i64::MAX, |wrong_ms| now_ms.midpoint(wrong_ms));
+
+    let latest = view.document_ids_between::<Customer>(Customer::invited(until_ms), Customer::invited(0)).next();
+    let Some(id) = latest.transpose()? else { return Ok(None) };
+    Ok(view.content::<Customer>(id)?.and_then(|customer| customer.invited_at))
 }
 
 #[derive(Serialize, JsonSchema)]

@@ -30,7 +30,7 @@ pub struct TimeReturnPlan {
     pub cancelled_orders: PostdatedList,
     /// Invoices and credit notes with a later date. They keep it, and their numbers.
     pub invoices: PostdatedList,
-    /// False if only the first 200,000 events were read.
+    /// False if only the first 200,000 events were read, or if some are archived.
     pub is_complete: bool,
 }
 
@@ -90,7 +90,9 @@ fn has_expired_early(order: &Order, right_ms: i64) -> bool {
 impl TimeReturnPlan {
     /// `last` is the log index up to which the shop was ahead.
     pub(super) fn read(view: &ReadView, from_ms: i64, to_ms: i64, last: u64) -> ApiResult<Self> {
-        let changed = ChangedObjects::read(view, view.index_at(to_ms - 1)?.max(view.archived_through()?), last)?;
+        let before = view.index_at(to_ms - 1)?;
+        let archived = view.archived_through()?;
+        let changed = ChangedObjects::read(view, before.max(archived), last)?;
         let mut plan = Self {
             from: Timestamp::clamped(from_ms),
             to: Timestamp::clamped(to_ms),
@@ -98,7 +100,7 @@ impl TimeReturnPlan {
             unpaid_orders: PostdatedList::default(),
             cancelled_orders: PostdatedList::default(),
             invoices: PostdatedList::default(),
-            is_complete: changed.is_complete,
+            is_complete: changed.is_complete && archived <= before,
         };
 
         let numbering = view.order_numbering()?;
