@@ -135,7 +135,7 @@ groups:
     labels: {severity: P2}
     annotations:
       summary: "The shop's time is in doubt"
-      description: "Probable cause: The shop was stopped for long, or a clock has jumped. It sells, but expiry, payouts, invoices and deletions wait. Compare `agora cluster time` with a clock that you trust. If the host's clock is wrong, set it. If it is right, run `agora cluster time confirm`, or `agora cluster time return` if the shop is ahead of it."
+      description: "Probable cause: The shop was stopped for long, or a clock has jumped. It sells, but expiry, payouts, invoices and deletions wait. Compare `agora cluster time` with a clock that you trust. If the host's clock is wrong, set it. If it is right, run the command that `agora cluster time` names."
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/TimeInDoubt'
   - alert: ClockOff
     expr: 'abs(agora_clock_skew_seconds) > 1 or abs(agora_log_clock_difference_seconds) > 1 or agora_clock_trusted == 0 and agora_healthy == 1'
@@ -724,7 +724,7 @@ groups:
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/ReceiverFailing'
   - alert: HeartbeatFailing
     expr: 'max without (instance) (agora_heartbeat_failing == 1)'
-    for: 1m
+    for: 5s
     keep_firing_for: 20s
     labels: {severity: P3}
     annotations:
