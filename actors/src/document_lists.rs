@@ -10,17 +10,10 @@ use agora_domain::{
 };
 use agora_storage::{Error, Keyspace, Result, rows::RowView};
 
-/// Returns the ids of the documents in a list, oldest first. `after` is the last document of the
-/// previous page.
-pub(crate) fn documents_in(
-    view: &dyn RowView,
-    list: DocumentList,
-    after: Option<Uid>,
-) -> impl Iterator<Item = Result<Uid>> + '_ {
-    let [first, last] =
-        [after.unwrap_or(Uid(0)), Uid(u128::MAX)].map(|id| schema::document_list(list.kind, list.key, id));
-    let from = if after.is_some() { Bound::Excluded(&*first) } else { Bound::Included(&*first) };
-    view.scan(Keyspace::Index, from, Bound::Included(&last), false).map(|row| document_id(&row?.0))
+/// Returns the ids of all documents in a list, for a caller to which their order does not matter.
+pub(crate) fn documents_in(view: &dyn RowView, list: DocumentList) -> impl Iterator<Item = Result<Uid>> + '_ {
+    let [first, last] = [Uid(0), Uid(u128::MAX)].map(|id| schema::document_list(list.kind, list.key, id));
+    view.scan(Keyspace::Index, Bound::Included(&first), Bound::Included(&last), false).map(|row| document_id(&row?.0))
 }
 
 /// Returns the ids of the documents in a list, in the order in which they were made or the reverse. `after` is the last

@@ -116,7 +116,7 @@ pub(super) async fn remove(checkout: &Checkout<'_>, request: &DocumentRequest) -
     let ids = {
         let view = checkout.rows.view()?;
         let list = DocumentList { kind, key: Translation::of_category(category) };
-        documents_in(view.as_ref(), list, None).collect::<Result<Vec<_>, _>>()
+        documents_in(view.as_ref(), list).collect::<Result<Vec<_>, _>>()
     };
     for id in ids.map_err(|error| failed(error.to_string()))? {
         let removal = DocumentRequest::remove::<Translation>(id);

@@ -261,7 +261,7 @@ async fn hold_room(
 
     let view = checkout.rows.view()?;
     let mut count = decided.changes.iter().filter(|change| creates_in(change, DocumentList { kind, key })).count();
-    for stored in documents_in(view.as_ref(), DocumentList { kind, key }, None).take(limit.count_max) {
+    for stored in documents_in(view.as_ref(), DocumentList { kind, key }).take(limit.count_max) {
         stored?;
         count += 1;
     }
@@ -354,7 +354,7 @@ async fn check_unused(checkout: &Checkout<'_>, rules: &DocumentRules, id: Uid) -
     journal_applied(checkout).await?;
     let view = checkout.rows.view()?;
     for list in lists {
-        let Some(user) = documents_in(view.as_ref(), list, None).next() else { continue };
+        let Some(user) = documents_in(view.as_ref(), list).next() else { continue };
         let user = user.map_err(|error| failed(error.to_string()))?;
         let user = DocumentRules::find(list.kind).map_or_else(|| user.to_string(), |rules| rules.id_text(user));
         let refusal = CodedRefusal::in_use(rules.kind.name, &rules.id_text(id), &user);

@@ -77,7 +77,7 @@ fn levels(
         let mut below = Vec::new();
         let lists = level.iter().flat_map(|id| rules.referrers(*id)).filter(|list| list.kind == rules.kind.number);
         for list in lists {
-            for id in documents_in(view, list, None) {
+            for id in documents_in(view, list) {
                 below.push(id?);
                 count += 1;
                 if count > MOVED_MAX {

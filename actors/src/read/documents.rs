@@ -23,7 +23,7 @@ use agora_storage::{Error, Result};
 use super::{PAGE_MAX, ReadView, RowPage};
 use crate::{
     credentials,
-    document_lists::{documents_between, documents_in},
+    document_lists::{documents_between, documents_by_age},
     ids::claim_id,
 };
 
@@ -277,9 +277,12 @@ impl ReadView {
         after: Option<Uid>,
         newest_first: bool,
     ) -> impl Iterator<Item = Result<Uid>> + '_ {
-        let newest = newest_first.then(|| self.ids_by_age(list, after, true));
-        let oldest = (!newest_first).then(|| documents_in(self.view.as_ref(), list, after));
-        newest.into_iter().flatten().chain(oldest.into_iter().flatten())
+        let (returns, failure) = match self.time_returns() {
+            Ok(returns) => (Some(returns), None),
+            Err(error) => (None, Some(Err(error))),
+        };
+        let ids = returns.map(|returns| documents_by_age(self.view.as_ref(), list, after, newest_first, returns));
+        failure.into_iter().chain(ids.into_iter().flatten())
     }
 
     /// Returns the ids of the documents in a list from the key `from` up to, but without, `to`. The
@@ -308,7 +311,7 @@ impl ReadView {
     fn page_of_list(&self, list: DocumentList, after: Option<Uid>, limit: usize) -> Result<RowPage<Document>> {
         let limit = limit.clamp(1, PAGE_MAX);
         let mut items = Vec::new();
-        for id in documents_in(self.view.as_ref(), list, after) {
+        for id in self.ids_in_list(list, after, false) {
             if items.len() == limit {
                 return Ok(RowPage { items, more: true });
             }

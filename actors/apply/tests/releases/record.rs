@@ -71,7 +71,7 @@ impl Recorder {
             term: 1,
             node: 1,
             sequence: self.index,
-            log_time_ms: START_MS + 1_000 * self.index as i64,
+            log_time_ms: if kind == EntryKind::Return { START_MS } else { START_MS + 1_000 * self.index as i64 },
             feature_level: agora_apply::FEATURE_LEVEL,
             count: 0,
         });
@@ -336,6 +336,7 @@ pub fn record() -> Recording {
     let state = shop.machine.state();
     let checkpoint = CheckpointBody { index: shop.index, chain_head: state.chain_head, digest: state.digest };
     shop.apply(EntryKind::Checkpoint, &[codec::encode(&checkpoint)]);
+    shop.apply(EntryKind::Return, &[]);
 
     let rows = all_rows(&shop.rows).into_iter().map(|(keyspace, key, value)| {
         format!("{} {} {} {}", keyspace.tag(), keyspace.bucket().unwrap_or(0), hex(&key), hex(&value))

@@ -284,9 +284,10 @@ fn page_of_kind<'a>(
         };
         let mut lists: Vec<_> = BTreeSet::from_iter(keys).into_iter().map(ids).collect();
         let returns = view.time_returns()?;
-        let runs = returns.runs();
-        let later_runs = |id: Uid| runs.iter().rev().position(|run| returns.is_in(run, id));
-        let rank = |id: &Uid| if newest_first { (later_runs(*id), !id.0) } else { (None, id.0) };
+        let rank = |id: &Uid| {
+            let (run, Uid(id)) = returns.rank(*id);
+            if newest_first { (run.map(|run| !run), !id) } else { (run, id) }
+        };
         let merged = std::iter::from_fn(|| {
             // An error has no rank, so it comes first.
             let ranked = lists.iter_mut().filter_map(|list| Some((list.peek()?.as_ref().ok().map(rank), list)));

@@ -4,7 +4,7 @@ use agora_api_base::kinds::BooksCheck;
 use agora_domain::{
     OrderId,
     catalogue::Category,
-    document::{DocumentBody, DocumentId, DocumentList, ListKey},
+    document::{DocumentId, ListKey},
     id::PrefixedId,
 };
 
@@ -147,9 +147,10 @@ async fn postdated_documents_are_not_the_newest_and_exist_in_the_past() {
         view.document_ids::<Category>(ListKey::ALL, *last, true).next().map(Result::ok)
     });
     assert!(pages.flatten().eq(made.iter().rev().map(|(id, _)| *id)));
-    let list = DocumentList { kind: Category::KIND.number, key: ListKey::ALL };
-    let pages = std::iter::successors(Some(None), |last| view.ids_by_age(list, *last, false).next().map(Result::ok));
-    assert!(pages.flatten().eq(made.iter().map(|(id, _)| id.uid())));
+    let pages = std::iter::successors(Some(None), |last| {
+        view.document_ids::<Category>(ListKey::ALL, *last, false).next().map(Result::ok)
+    });
+    assert!(pages.flatten().eq(made.iter().map(|(id, _)| *id)));
     for (count, (_, index)) in (1..).zip(&made) {
         let past = view.past(*index).unwrap();
         let existed = made.iter().map(|(id, _)| past.document(view.document(*id).unwrap().unwrap()).unwrap().is_some());

@@ -4,7 +4,7 @@ use std::{collections::VecDeque, time::Duration};
 
 use agora_actors::{Consistency, JobResult};
 use agora_api_base::{access::identity::read, response::problem::Code, state::ApiState};
-use agora_domain::{Uid, media::MediaFile};
+use agora_domain::{Uid, document::ListKey, media::MediaFile};
 use agora_media::library::logged_name;
 use blake3::Hash;
 
@@ -70,11 +70,11 @@ async fn keep_after(api: &ApiState, mut last: Option<Uid>, retries: &mut VecDequ
     loop {
         // The view is dropped before any picture is copied.
         let page = match read(api, Consistency::Local, None).await {
-            Ok(view) => progress::files_after(&view, last, PAGE),
+            Ok(view) => view.documents::<MediaFile>(ListKey::ALL, last, PAGE),
             Err(_) => return last,
         };
         let Ok(page) = page else { return last };
-        for document in &page {
+        for document in &page.items {
             if api.shop.cluster().is_disk_full() {
                 return last;
             }
@@ -89,7 +89,7 @@ async fn keep_after(api: &ApiState, mut last: Option<Uid>, retries: &mut VecDequ
                 tracing::warn!(event = "picture_missing", picture = %logged_name(&hash), reason = %problem.detail, "a picture is missing on this node");
             }
         }
-        if page.len() < PAGE {
+        if !page.more {
             return last;
         }
     }

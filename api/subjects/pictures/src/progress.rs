@@ -2,19 +2,13 @@
 
 use std::{sync::Arc, time::Duration};
 
-use agora_actors::ReadView;
 use agora_api_base::{
     config::ApiConfig,
     parts::Part,
     response::problem::{ApiResult, Code, Problem},
     state::ApiState,
 };
-use agora_domain::{
-    AUDIT_LEVEL, Document, Uid,
-    document::{DocumentBody, DocumentList, ListKey},
-    media::MediaFile,
-    time::MINUTE_MS,
-};
+use agora_domain::{AUDIT_LEVEL, Uid, document::ListKey, media::MediaFile, time::MINUTE_MS};
 use tokio::{sync::watch, time::Instant};
 
 use crate::state::library;
@@ -34,13 +28,6 @@ impl Part for CopiedPictures {
 pub fn serve(api: &ApiState) {
     let copied = api.part::<CopiedPictures>().0.subscribe();
     api.shop.serve_as_leader(SERVICE, Arc::new(move |_: &[u8], _: i64| Some(copied.borrow().to_be_bytes().to_vec())));
-}
-
-/// Returns files in the order in which they were uploaded.
-pub fn files_after(view: &ReadView, after: Option<Uid>, limit: usize) -> ApiResult<Vec<Document>> {
-    let kind = MediaFile::KIND.number;
-    let ids = view.ids_by_age(DocumentList { kind, key: ListKey::ALL }, after, false).take(limit);
-    ids.filter_map(|id| id.and_then(|id| view.document_of_kind(kind, id)).transpose()).map(|file| Ok(file?)).collect()
 }
 
 fn is_newer(api: &ApiState, file: u128, other: u128) -> ApiResult<bool> {
@@ -76,7 +63,7 @@ pub async fn has_copied(api: &ApiState, member: u64, joined_ms: i64) -> bool {
 fn covers(api: &ApiState, copied: u128, until_ms: i64) -> ApiResult<bool> {
     let view = api.shop.read_local()?;
     let returns = view.time_returns()?;
-    let missing = files_after(&view, Some(Uid(copied)), 1)?;
+    let missing = view.documents::<MediaFile>(ListKey::ALL, Some(Uid(copied)), 1)?.items;
     Ok(missing.iter().all(|file| file.created_ms.min(returns.id_ms(file.id)) > until_ms))
 }
 

@@ -25,7 +25,7 @@ use agora_api_base::{
 use agora_domain::{
     Currency, Document, Money, OrderId, Uid,
     agents::{Agent, BalanceEntry, BalanceTotals},
-    document::{DocumentBody, DocumentId, DocumentList},
+    document::DocumentId,
     id::PrefixedId,
 };
 use agora_tables::{TableColumn, TableWriter};
@@ -115,11 +115,12 @@ impl MonthlyStatement {
         // Epochs begin at 1, so this id precedes all entries of its millisecond.
         let start = Uid::new(self.month.start_ms, 0, 0);
         let end_ms = self.month.end_ms;
-        let key = BalanceEntry::of_balance(self.of.id.uid(), self.of.currency);
-        let ids = view.ids_by_age(DocumentList { kind: BalanceEntry::KIND.number, key }, after.or(Some(start)), false);
-        let is_later = move |id: &Uid| view.time_returns().is_ok_and(|returns| returns.id_ms(*id) >= end_ms);
+        let list = BalanceEntry::of_balance(self.of.id.uid(), self.of.currency);
+        let ids = view.document_ids::<BalanceEntry>(list, Some(after.unwrap_or(start).into()), false);
+        let is_later =
+            move |id: &DocumentId<_>| view.time_returns().is_ok_and(|returns| returns.id_ms(id.uid()) >= end_ms);
         ids.take_while(move |id| !id.as_ref().is_ok_and(is_later)).map(move |id| -> ApiResult<_> {
-            let document = documents::find::<BalanceEntry>(view, id?.into())?;
+            let document = documents::find(view, id?)?;
             Ok((document.read::<BalanceEntry>()?, document))
         })
     }

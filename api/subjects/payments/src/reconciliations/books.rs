@@ -86,7 +86,8 @@ impl PeriodBooks<'_> {
     pub fn attempts(&self, from_ms: i64) -> impl Iterator<Item = ApiResult<(Uid, Payment)>> + '_ {
         let ids = self.view.document_ids::<Payment>(ListKey::ALL, Some(Uid::new(from_ms, 0, 0).into()), false);
         let ids = ids.map(|id| id.map(PrefixedId::uid).map_err(Problem::storage));
-        self.payments(ids.take_while(|id| !id.as_ref().is_ok_and(|id| id.time_ms() >= self.end_ms())))
+        let is_later = |id: &Uid| self.view.time_returns().is_ok_and(|returns| returns.id_ms(*id) >= self.end_ms());
+        self.payments(ids.take_while(move |id| !id.as_ref().is_ok_and(is_later)))
     }
 
     /// Returns the payouts that the provider has completed in the period.

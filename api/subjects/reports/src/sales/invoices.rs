@@ -157,7 +157,7 @@ fn sum_orders(reading: &FactReading, (from_ms, to_ms): (i64, i64)) -> ApiResult<
     let before_first = Uid(first_id_at(from_ms).saturating_sub(1));
     for (read, id) in reading.rows.document_ids::<Invoice>(ListKey::ALL, Some(before_first.into()), false).enumerate() {
         let id = id?;
-        if id.uid().time_ms() > last_ms {
+        if reading.rows.time_returns()?.id_ms(id.uid()) > last_ms {
             break;
         }
         if read >= COMPARED_MAX {
