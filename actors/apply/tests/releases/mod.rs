@@ -39,6 +39,7 @@ use agora_domain::{
     fact::{EntryFact, FactRow, FactSource},
     ledger::LedgerRow,
     people::{Actor, Origin},
+    time_returns::TimeReturns,
     transaction::{Outcome, OutcomeRow},
 };
 use agora_storage::{
@@ -144,6 +145,7 @@ fn check_row((keyspace, row_key, value): &Row, variants: &mut Variants) {
         Keyspace::Entity => check::<LedgerRow>(payload(value).1, variants),
         Keyspace::Index if value.is_empty() => {}
         Keyspace::Index if row_key[0] == schema::REDACTED => check::<u64>(payload(value).1, variants),
+        Keyspace::Index if *row_key == schema::RETURNS => check::<TimeReturns>(payload(value).1, variants),
         Keyspace::Index if row_key[0] == schema::AUDIT => check::<Before>(payload(value).1, variants),
         Keyspace::Index if (row_key[0], value[0]) == (schema::POSTINGS, 3) => {
             check::<(Vec<Posting>, Vec<Option<Actor>>)>(payload(value).1, variants);
