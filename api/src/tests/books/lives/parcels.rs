@@ -41,7 +41,7 @@ impl RandomShop {
         }
         let completed = self.act_as_either(order, "confirm-receipt", json!({})).await?;
         let until_ms = time_of(&self.read(&format!("orders/{}/returnable", order.id.number())).await["until"])?;
-        let days = (until_ms - order.created_ms()) / DAY_MS;
+        let days = (until_ms - self.placed_ms(order)) / DAY_MS;
         assert!(!is_first(order) || days >= life.agreed_days, "the order has only {days} days for returns");
 
         for commission in self.commissions(order).iter().filter(|commission| commission.amount.minor > 0) {
