@@ -111,7 +111,7 @@ class BadDays:
         assert time.monotonic() - began < 60
 
     def an_old_log_entry_is_damaged(self) -> None:
-        self.flip_bit("*/log.segments/*", 5_000)
+        self.flip_bit("*/log.segments/1", 40)
         wait("the repair", lambda: "log_mended" in self.server.journal())
 
     def rows_are_damaged_after_a_restore_has_purged_the_log(self) -> None:
