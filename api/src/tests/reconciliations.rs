@@ -42,6 +42,11 @@ impl ShiftedClock {
         self.shift_ms.fetch_add(ms, Ordering::Relaxed);
     }
 
+    /// Skips to 04:00 UTC of the next day.
+    pub fn skip_to_dawn(&self) {
+        self.skip(DAY_MS + 4 * HOUR_MS - self.wall_ms() % DAY_MS);
+    }
+
     /// Skips a minute or more, and returns when log time has followed, which takes a new epoch.
     pub async fn leap(&self, bench: &Bench, ms: i64) {
         self.skip(ms);
@@ -67,7 +72,7 @@ pub fn with_shiftable_clock(world: World) -> (World, Arc<ShiftedClock>) {
 /// Returns a world whose clock shows 04:00 UTC.
 pub fn world_at_dawn() -> (World, Arc<ShiftedClock>) {
     let (world, clock) = shiftable_world();
-    clock.skip(DAY_MS + 4 * HOUR_MS - clock.wall_ms() % DAY_MS);
+    clock.skip_to_dawn();
     (world, clock)
 }
 

@@ -201,7 +201,7 @@ async fn a_shop_does_not_return_to_a_clock_that_a_witness_contradicts() {
 async fn the_nightly_check_continues_after_a_return() {
     let (world, clock) = with_shiftable_clock(pausable_world());
     // Noon in China. A shop that opens between midnight and the check has its first one a day later.
-    clock.skip(DAY_MS + 4 * HOUR_MS - world.clock.wall_ms() % DAY_MS);
+    clock.skip_to_dawn();
     let bench = Bench::in_world(ApiConfig::default(), world).await;
     bench.account(0).await;
     let checks_after = async |ms: i64| {
