@@ -35,6 +35,8 @@ use crate::{
 /// monotonic clock between two scans. Smaller differences are normal, because log time follows the
 /// clocks of the voters.
 const LEAP_MS_MIN: i64 = 1_000;
+/// Interval between two scans of a dormant node. Buyers may be waiting for what begins at a certain time.
+const DORMANT_TICK: Duration = Duration::from_secs(1);
 /// Time within which a follower applies the first entry of a leader that it reaches.
 const JOIN_TIME: Duration = Duration::from_secs(2);
 
@@ -113,7 +115,7 @@ async fn run_in_turn(leader: &Leader, works: &[DueWork]) {
     loop {
         order_ttl = order_ttl.max(Duration::from_millis(node.order_ttl_ms()));
         tokio::select! {
-            () = node.raft.pause(tick) => {}
+            () = node.raft.pause_up_to(tick, DORMANT_TICK) => {}
             _ = stopping.wait_for(|stop| *stop) => return,
         }
         if !start.is_over {

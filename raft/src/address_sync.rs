@@ -79,7 +79,10 @@ pub(crate) async fn keep(core: Arc<Core>) {
     addresses.changed.notify_one();
     loop {
         // Everything is compared, whether there was a notification or a timeout.
-        let _ = tokio::time::timeout(INTERVAL, addresses.changed.notified()).await;
+        tokio::select! {
+            () = addresses.changed.notified() => {}
+            () = core.pulse.activity.pause(INTERVAL) => {}
+        }
         let members = members(&core);
         if members.is_empty() {
             // The engine has just started, or this node has not joined yet. The next check follows

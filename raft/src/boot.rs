@@ -45,7 +45,7 @@ use crate::transport::network::Network;
 use crate::transport::server::Server;
 use crate::types::{MembershipRecord, log_id};
 use crate::world::{BoxFuture, NetListener, World};
-use crate::{address_sync, alone, disk_watch, first_start, journal, observer, ping};
+use crate::{address_sync, alone, disk_watch, first_start, heartbeats, journal, observer, ping};
 
 /// Pause between two rounds of requests for a snapshot.
 const PULL_PAUSE: Duration = Duration::from_millis(200);
@@ -352,6 +352,7 @@ fn start_tasks(core: &Arc<Core>, boot: &Boot, tasks: &mut JoinSet<()>) -> Result
     tasks.spawn(observer::run(core.clone()));
     tasks.spawn(supervisor::watch_stalls(core.clone()));
     tasks.spawn(supervisor::watch_lateness(core.clone()));
+    tasks.spawn(heartbeats::pace(core.clone()));
     tasks.spawn(ping::ping_peers(core.clone()));
     tasks.spawn(address_sync::keep(core.clone()));
     tasks.spawn(supervisor::judge_peers(core.clone()));

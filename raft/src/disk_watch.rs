@@ -46,7 +46,9 @@ async fn watch_own(core: &Core) {
             } else if state < last {
                 tracing::info!(free_bytes, ?state, "disk space was freed");
             }
-            last = state;
+            if std::mem::replace(&mut last, state) != state {
+                core.pulse.activity.record();
+            }
             core.pulse.disks.write().reports.insert(own, DiskReport { free_bytes, state });
         }
         judge(core);

@@ -53,6 +53,7 @@ mod fencing;
 mod first_start;
 mod founding;
 mod hand_over;
+mod heartbeats;
 mod identity;
 mod journal;
 mod levels;

@@ -14,6 +14,7 @@ use parking_lot::Mutex;
 use tokio::sync::{oneshot, watch};
 use tokio::time::Instant;
 
+use crate::activity::DORMANT_INTERVAL;
 use crate::address_sync;
 use crate::addresses::Right;
 use crate::apply::Apply;
@@ -157,10 +158,25 @@ impl<A: Apply> RaftNode<A> {
         self.core().status.subscribe()
     }
 
-    /// Waits between two rounds of a loop that polls: for `busy`, or on an idle node for up to a
-    /// second. A new entry ends the longer wait at once.
+    /// Waits between two rounds of a loop that polls: for `busy`, on an idle node for up to a second,
+    /// and on a dormant one for up to six. A new entry ends the longer waits at once.
     pub async fn pause(&self, busy: Duration) {
-        self.core().pulse.activity.pause(busy).await;
+        self.pause_up_to(busy, DORMANT_INTERVAL).await;
+    }
+
+    /// Like [`Self::pause`], with another limit for a dormant node.
+    pub async fn pause_up_to(&self, busy: Duration, dormant: Duration) {
+        self.core().pulse.activity.pause_up_to(busy, dormant).await;
+    }
+
+    /// Like [`Self::pause`] for a thread, which passes the result to [`std::thread::park_timeout`].
+    pub fn parking_time(&self, busy: Duration) -> Duration {
+        self.core().pulse.activity.parking_time(busy)
+    }
+
+    /// Whether the log has not moved for a quarter of a minute, and all members agree.
+    pub fn is_dormant(&self) -> bool {
+        self.core().pulse.activity.is_dormant()
     }
 
     /// Whether new writes must be refused, because no majority has disk space for them.

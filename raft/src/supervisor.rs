@@ -199,7 +199,6 @@ pub(crate) async fn watch_lateness(core: Arc<Core>) {
             "a majority responds too slowly to this leader; pausing heartbeats so that another node can be elected"
         );
         core.journal.set_draining(true);
-        core.raft.runtime_config().heartbeat(false);
         core.pulse.set_silent(true);
         let mut left_ms = SILENT_MS;
         while core.pulse.leading() == Some(term) && left_ms > 0 {
@@ -207,7 +206,6 @@ pub(crate) async fn watch_lateness(core: Arc<Core>) {
             left_ms = left_ms.saturating_sub(passed_ms);
         }
         core.pulse.set_silent(false);
-        core.raft.runtime_config().heartbeat(true);
         core.journal.set_draining(false);
     }
 }

@@ -54,19 +54,20 @@ impl Counter {
     }
 }
 
-/// The system's clock with an offset.
+/// The runtime's clock, which a test can pause, with an offset.
 pub struct Skewed {
-    inner: Arc<dyn Clock>,
+    start: Instant,
+    start_ms: i64,
     pub offset_ms: Arc<AtomicI64>,
 }
 
 impl Clock for Skewed {
     fn wall_ms(&self) -> i64 {
-        self.inner.wall_ms() + self.offset_ms.load(Ordering::Relaxed)
+        self.start_ms + self.monotonic().as_millis() as i64 + self.offset_ms.load(Ordering::Relaxed)
     }
 
     fn monotonic(&self) -> Duration {
-        self.inner.monotonic()
+        self.start.elapsed()
     }
 }
 
@@ -453,7 +454,7 @@ impl Cluster {
         (self.tune)(&mut config);
         world.exec = self.exec;
         let offset_ms = self.skew.entry(id).or_default().clone();
-        world.clock = Arc::new(Skewed { inner: world.clock.clone(), offset_ms });
+        world.clock = Arc::new(Skewed { start: Instant::now(), start_ms: world.clock.wall_ms(), offset_ms });
         let hang = self.hang.entry(id).or_default().clone();
         let level = self.levels.get(&id).copied().unwrap_or(1);
         let counter = Counter { spoil_at: self.spoil.get(&id).copied(), hang, level, ..Counter::default() };

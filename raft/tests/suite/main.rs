@@ -7,6 +7,7 @@ mod addresses;
 mod cluster;
 mod damage;
 mod growth;
+mod idle;
 mod pace;
 mod reach;
 mod reads;
