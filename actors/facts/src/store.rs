@@ -273,7 +273,7 @@ impl FactWorker {
             } else {
                 let hurries = is_behind || roll_ups_left.is_some_and(|left| left > ROLL_UPS_DUE_MAX);
                 let rest = self.rested.elapsed().saturating_mul(if hurries { 1 } else { REST_RATIO }).min(LAG_MAX);
-                if is_idle { rest.max(INTERVAL) } else { rest }
+                if is_idle { rest.max(shared.shop.cluster().parking_time(INTERVAL)) } else { rest }
             };
             drop(shared);
             thread::park_timeout(rest);

@@ -505,8 +505,9 @@ fn follow<V: FeedView>(shared: &Weak<FollowerShared<V>>) {
     // The node keeps the other reference: when it stops, the thread ends.
     while let Some(shared) = shared.upgrade() {
         if shared.retire() {
+            let pause = shared.shop.cluster().parking_time(IDLE_INTERVAL);
             drop(shared);
-            thread::park_timeout(IDLE_INTERVAL);
+            thread::park_timeout(pause);
             continue;
         }
         let began = Instant::now();
@@ -521,6 +522,7 @@ fn follow<V: FeedView>(shared: &Weak<FollowerShared<V>>) {
             }
         }
         let is_disk_full = shared.shop.cluster().is_disk_full();
+        let pause = shared.shop.cluster().parking_time(INTERVAL);
         has_failed = advanced.is_err() && shared.was_used();
         drop(shared);
         // The first readers also wait for the events that arrived during the start.
@@ -528,7 +530,7 @@ fn follow<V: FeedView>(shared: &Weak<FollowerShared<V>>) {
             thread::sleep(worked.saturating_mul(REST_RATIO).min(REST_MAX));
         }
         match advanced {
-            Ok(true) => thread::park_timeout(INTERVAL),
+            Ok(true) => thread::park_timeout(pause),
             Ok(false) => {}
             Err(_) if is_disk_full => {
                 thread::sleep(worked.saturating_mul(REST_RATIO).clamp(ERROR_PAUSE, FULL_DISK_PAUSE_MAX))

@@ -15,7 +15,7 @@ use agora_actors::{
 use agora_api_base::{service_record::ServiceRecord, state::ApiState};
 use agora_domain::{AUDIT_LEVEL, order::PaymentMethod};
 use agora_raft::{Health, Role};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, timeout};
 
 use crate::{
     board::{SelfObservation, ServiceBoard},
@@ -25,10 +25,14 @@ use crate::{
 
 const PEER_SERVICE: &str = "objectives";
 const OBSERVE_INTERVAL: Duration = Duration::from_secs(1);
+/// It must stay well below the time after which a node counts as stalled.
+const DORMANT_OBSERVE_INTERVAL: Duration = Duration::from_secs(3);
 /// Interval until a starting node has a majority, so that it stops showing an outage when it is ready.
 const START_INTERVAL: Duration = Duration::from_millis(100);
 /// Interval between two exchanges, and the time that a crash can lose.
 const EXCHANGE_INTERVAL: Duration = Duration::from_secs(10);
+/// The members of a dormant node all serve, so their histories differ only in the requests that they count.
+const DORMANT_EXCHANGE_INTERVAL: Duration = Duration::from_secs(60);
 /// Maximum time for one member's reply.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(1);
 /// Time for which the clock may be wrong after a start, or after a jump that is longer than this.
@@ -55,7 +59,8 @@ async fn observe(api: ApiState) -> JobResult {
     let (mut previous, mut steady_since) = (Instant::now(), Instant::now());
     let mut has_joined = false;
     loop {
-        sleep(if has_joined { OBSERVE_INTERVAL } else { START_INTERVAL }).await;
+        let interval = if has_joined { OBSERVE_INTERVAL } else { START_INTERVAL };
+        api.shop.cluster().pause_up_to(interval, DORMANT_OBSERVE_INTERVAL).await;
         let mut now = observation(&api, previous.elapsed());
         previous = Instant::now();
         let last = ServiceBoard::of(&api).lock().last;
@@ -168,10 +173,13 @@ fn merge(api: &ApiState, json: &[u8]) -> io::Result<()> {
 
 async fn keep(api: ApiState) -> JobResult {
     let (mut stop, mut has_failed) = (api.stop.subscribe(), false);
+    let mut exchanged = Instant::now();
     loop {
         let is_stopping = timeout(EXCHANGE_INTERVAL, stop.changed()).await.is_ok();
-        if !is_stopping {
+        let is_due = !api.shop.cluster().is_dormant() || exchanged.elapsed() >= DORMANT_EXCHANGE_INTERVAL;
+        if is_due && !is_stopping {
             exchange(&api).await;
+            exchanged = Instant::now();
         }
         let Some(path) = file_path(&api) else { continue };
         let history = ServiceBoard::of(&api).lock().history.clone();

@@ -47,7 +47,7 @@ async fn keep_all(api: ApiState) -> JobResult {
             }
             // After an error, the next search tries again.
             deleted_ms = remove_copies(&api, deleted_ms).await.unwrap_or(deleted_ms);
-            tokio::time::sleep(INTERVAL).await;
+            api.shop.cluster().pause(INTERVAL).await;
         }
     }
 }

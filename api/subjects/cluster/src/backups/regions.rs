@@ -33,7 +33,7 @@ pub async fn watch_promotions(api: ApiState) -> JobResult {
             // The status reports a store that fails.
             let _ = follow_notices(&api).await;
         }
-        sleep(SEARCH_INTERVAL.min(interval)).await;
+        api.shop.cluster().pause(SEARCH_INTERVAL.min(interval)).await;
     }
 }
 

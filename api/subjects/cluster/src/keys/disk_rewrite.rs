@@ -65,8 +65,9 @@ fn watch(api: &ApiState, runtime: &Handle) {
         }
 
         work.lock().rewritten_percent = None;
+        let has_failed = problem.is_some();
         work.lock().problem = problem;
-        thread::sleep(pause);
+        if has_failed { thread::sleep(pause) } else { thread::park_timeout(api.shop.cluster().parking_time(pause)) }
     }
 }
 

@@ -22,7 +22,6 @@ use agora_domain::{
 };
 use agora_papers::ParcelPapers;
 use futures_util::future::BoxFuture;
-use tokio::time::sleep;
 
 use super::label_apps;
 use crate::carriers::{papers::papers_of, tracking::track};
@@ -50,7 +49,7 @@ async fn start_when_used(api: ApiState) -> JobResult {
             let config = LaneConfig { number: service.lane(), name, calls_max: CALLS_MAX, timeout: CALL_TIMEOUT };
             api.shop.start_lane(config, CarrierConnector { api: api.clone(), service });
         }
-        sleep(ACCOUNT_CHECK_PAUSE).await;
+        api.shop.cluster().pause(ACCOUNT_CHECK_PAUSE).await;
     }
     // A job that returns is started again.
     pending().await

@@ -17,7 +17,6 @@ use agora_domain::{
     time::DAY_MS,
 };
 use futures_util::future::BoxFuture;
-use tokio::time::sleep;
 
 const LANE: LaneConfig = LaneConfig {
     number: ShippingReport::LANE,
@@ -42,7 +41,7 @@ async fn start_when_used(api: ApiState) -> JobResult {
         view.is_ok_and(|view| view.document_ids::<ShippingReport>(ListKey::ALL, None, false).next().is_some())
     };
     while !has_report() {
-        sleep(FIRST_REPORT_PAUSE).await;
+        api.shop.cluster().pause(FIRST_REPORT_PAUSE).await;
     }
     api.shop.start_lane(LANE, ShippingReporter { api: api.clone() });
     // A job that returns is started again.
