@@ -72,7 +72,7 @@ pub fn board_of(api: &ApiState) -> MutexGuard<'_, AlertBoard> {
     api.part::<SharedBoard>().0.lock()
 }
 
-/// Each node sends one to the others every second. Nodes of other releases read it, so only add fields.
+/// Each node sends one to the others at each tick. Nodes of other releases read it, so only add fields.
 #[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct AlertReport {
@@ -124,6 +124,8 @@ struct AlertInstance {
 pub struct AlertBoard {
     pub policy: Option<Arc<AlertPolicy>>,
     pub values: MetricValues,
+    /// Whether the last tick has had the same values. Then only the rules that were met are evaluated again.
+    pub knows_results: bool,
     pub started_ms: i64,
     /// Whether this node has reached a leader since its start.
     pub has_joined: bool,
@@ -147,6 +149,11 @@ impl AlertBoard {
         self.own = AlertReport { node, started_ms: now_ms, notices, ..AlertReport::default() };
         self.conditions = RULES.iter().map(|rule| (Promql::parse(rule.condition), BTreeMap::new())).collect();
         (self.started_ms, self.cut_off_ms, self.ticked_ms) = (now_ms, now_ms, now_ms);
+    }
+
+    pub fn set_values(&mut self, values: MetricValues) {
+        self.values = values;
+        self.knows_results = false;
     }
 
     pub fn stop(&mut self) {
@@ -175,9 +182,13 @@ impl AlertBoard {
         }
     }
 
+    pub fn is_active(&self, rule: &str) -> bool {
+        self.active.contains_key(rule)
+    }
+
     /// Whether the shares of errors and slow requests still include a time without a majority.
     pub fn has_recent_outage(&self, now_ms: i64) -> bool {
-        self.active.contains_key("NoQuorum")
+        self.is_active("NoQuorum")
             || self.history.iter().any(|(rule, _, end_ms)| *rule == "NoQuorum" && now_ms.abs_diff(*end_ms) < SHARE_MS)
     }
 
@@ -275,6 +286,10 @@ impl AlertBoard {
         // An alert that was sent continues at once after a restart or on a new leader.
         let is_starting = self.lacks_data(now_ms);
         for (rule, (condition, pending)) in RULES.iter().zip(&mut self.conditions) {
+            if self.knows_results && pending.is_empty() {
+                continue;
+            }
+
             let (before, mut found) = (std::mem::take(pending), Vec::new());
             let mut series = condition.evaluate(&self.values, now_ms);
             if rule.outlasts_restart

@@ -15,10 +15,7 @@ use agora_api_base::{
     state::ApiState,
 };
 use agora_domain::AUDIT_LEVEL;
-use tokio::{
-    task::JoinHandle,
-    time::{Instant, sleep},
-};
+use tokio::{task::JoinHandle, time::Instant};
 
 use crate::{
     board::{QUIET, SharedBoard, board_of},
@@ -32,8 +29,11 @@ use crate::{
 
 const SERVICE: &str = "alerts";
 const TICK: Duration = Duration::from_secs(1);
+/// Two of these must be less than the time for which a report counts.
+const DORMANT_TICK: Duration = Duration::from_secs(2);
 /// Interval between two readings of all metrics.
 const SAMPLE_INTERVAL: Duration = Duration::from_secs(4);
+const DORMANT_SAMPLE_INTERVAL: Duration = Duration::from_secs(18);
 /// Maximum time by which the last report delays the stop of a node.
 const STOP_TIMEOUT: Duration = Duration::from_millis(500);
 
@@ -85,12 +85,12 @@ async fn sample(api: ApiState, file: PathBuf) -> JobResult {
         let work = move || {
             refresh_policy(&state);
             let values = read_page(&state.selected_metrics(is_used), &is_used);
-            board_of(&state).values = values;
+            board_of(&state).set_values(values);
             let notices = board_of(&state).notices().clone();
             if notices != stored && store(&file, &notices).is_ok() { notices } else { stored }
         };
         stored = api.shop.run_blocking(work).await.map_err(|error| error.to_string())?;
-        sleep(SAMPLE_INTERVAL).await;
+        api.shop.cluster().pause_up_to(SAMPLE_INTERVAL, DORMANT_SAMPLE_INTERVAL).await;
     }
 }
 
@@ -115,7 +115,7 @@ fn store(file: &Path, notices: &AlertNotices) -> std::io::Result<()> {
 
 async fn watch(api: ApiState) -> JobResult {
     loop {
-        sleep(TICK).await;
+        api.shop.cluster().pause_up_to(TICK, DORMANT_TICK).await;
         tick(&api);
         send_report(&api, 2 * TICK);
     }
@@ -124,13 +124,18 @@ async fn watch(api: ApiState) -> JobResult {
 fn tick(api: &ApiState) {
     let (status, mut page) = (api.status(), MetricsPage::only(|_| true));
     let ids: Vec<u64> = members(&status).iter().map(|member| member.id).collect();
-    write_from_memory(api, &status, &mut page);
+    // The next sample has these metrics too, and a failure of a member wakes the node.
+    let is_dormant = api.shop.cluster().is_dormant();
+    if !is_dormant {
+        write_from_memory(api, &status, &mut page);
+    }
     let mut board = board_of(api);
     // Before the first sample, the counters would seem to begin at zero.
     if ids.is_empty() || board.values.is_empty() {
         return;
     }
     board.values.extend(read_page(&page.0, &|_| true));
+    board.knows_results &= is_dormant;
     for (id, news) in board.tick(&ids, api.shop.wall_ms()) {
         let (api, policy) = (api.clone(), board.policy.clone().unwrap_or_default());
         tokio::spawn(async move {
@@ -139,7 +144,10 @@ fn tick(api: &ApiState) {
             send_report(&api, 2 * TICK);
         });
     }
-    *api.part::<ServiceRecord>().urgent_alerts.lock() = board.urgent_times();
+    board.knows_results = true;
+
+    let record = api.part::<ServiceRecord>();
+    *record.urgent_alerts.lock() = board.urgent_times();
 }
 
 /// Sends this node's report to the members that it reaches and that can read it.

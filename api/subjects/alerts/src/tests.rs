@@ -78,7 +78,7 @@ impl Nodes {
     /// Returns the messages that arrive while the nodes have these metrics.
     fn run(&mut self, seconds: u32, pages: [&str; 3]) -> String {
         for (board, page) in self.boards.iter_mut().zip(pages) {
-            board.values = read_page(page, &|_| true);
+            board.set_values(read_page(page, &|_| true));
         }
         // Long times pass in larger steps.
         let (step, mut sent) = (if seconds > 100 { 4 } else { 1 }, Vec::new());
@@ -94,6 +94,7 @@ impl Nodes {
                     self.boards[at].finish(&id, &news, error, self.now_ms);
                     self.last = news;
                 }
+                self.boards[at].knows_results = true;
             }
             for (from, to) in [(0, 1), (0, 2), (1, 0), (1, 2), (2, 0), (2, 1)] {
                 if self.apart != Some(from) && self.apart != Some(to) && !self.cuts.contains(&(from, to)) {
