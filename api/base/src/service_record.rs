@@ -1,6 +1,9 @@
-//! What webhooks and alerts report to the objectives, which import neither.
+//! What webhooks and alerts report to the objectives and the checklist, which import neither.
 
-use std::{collections::BTreeMap, sync::atomic::AtomicU64};
+use std::{
+    collections::BTreeMap,
+    sync::atomic::{AtomicBool, AtomicU64},
+};
 
 use parking_lot::Mutex;
 
@@ -17,6 +20,8 @@ pub struct ServiceRecord {
     pub dead_events: AtomicU64,
     /// The active alerts of the levels P1 and P2.
     pub urgent_alerts: Mutex<AlertTimes>,
+    /// Whether the alert `HeartbeatFailing` is active.
+    pub is_heartbeat_failing: AtomicBool,
 }
 
 impl Part for ServiceRecord {

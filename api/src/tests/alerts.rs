@@ -94,14 +94,14 @@ async fn the_heartbeat_is_sent_as_given_stays_secret_and_reports_a_monitor_that_
     let bench = Bench::with(Mailbox::config()).await;
     let monitor = StandIn::start().await;
     let is_failing = || bench.state.metrics_page().contains("\nagora_heartbeat_failing 1\n");
-    let is_listed = async || {
-        let checklist = bench.send(get("/api/v2/setup/checklist")).await.expect(200);
+    let lacks_heartbeat = |checklist: &Value| {
         checklist["steps"]
             .as_array()
             .unwrap()
             .iter()
             .any(|step| step["code"] == "HEARTBEAT" && step["is_done"] == false)
     };
+    let is_listed = async || lacks_heartbeat(&bench.send(get("/api/v2/setup/checklist")).await.expect(200));
     assert!(is_listed().await);
 
     let path = "/api/push/secret?status=up&msg=OK&ping=";
@@ -120,6 +120,12 @@ async fn the_heartbeat_is_sent_as_given_stays_secret_and_reports_a_monitor_that_
         eventually(body, || is_failing() == fails).await;
     }
     assert_eq!(bench.write(route(stored)).await.expect(200)["heartbeat_host"], "127.0.0.1");
+
+    let dir = tempfile::tempdir().unwrap();
+    crate::start_alerts(&bench.state, dir.path().join("alerts.json"));
+    monitor.state.lock().status = http::StatusCode::NOT_FOUND;
+    bench.write(route(json!({"disabled_rules": ["DiskLow"]}))).await.expect(200);
+    bench.until("/api/v2/setup/checklist", lacks_heartbeat).await;
 
     assert!(bench.write(route(json!({"heartbeat_url": ""}))).await.expect(200)["heartbeat_host"].is_null());
     assert!(is_listed().await);

@@ -2,6 +2,8 @@
 //!
 //! It reads what the pages read and stores nothing, so a step is done as soon as its cause exists.
 
+use std::sync::atomic::Ordering;
+
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
@@ -10,6 +12,7 @@ use agora_api_base::{
     recovery::RecoveryFileState,
     request::headers::Reading,
     response::{problem::ApiResult, tables::catch_up, typed::Json},
+    service_record::ServiceRecord,
     state::ApiState,
 };
 use agora_api_pricing::country::has_unapplied_file;
@@ -167,7 +170,7 @@ fn checklist(api: &ApiState, rows: &StoreRows) -> ApiResult<SetupChecklist> {
         (SetupTopic::AlertRecipient, false, !alert_ways.is_empty()),
         // An outage of the mail server cannot be reported by e-mail.
         (SetupTopic::SecondAlertChannel, false, alert_ways.iter().any(|way| *way != Medium::Email.as_str())),
-        (SetupTopic::Heartbeat, false, routing.heartbeat_host.is_some() && is_resumed(api, &routing)),
+        (SetupTopic::Heartbeat, false, has_heartbeat(api, &routing)),
         (SetupTopic::Seller, confirms_by_mail, has_seller(set, &invoices)),
         (SetupTopic::Fapiao, false, invoices.collects_fapiao),
         (SetupTopic::DeliveryTimes, needs_shipping, has_delivery_times(set)),
@@ -265,6 +268,11 @@ fn count_unrepresented(rows: &StoreRows) -> ApiResult<usize> {
 
 fn is_resumed(api: &ApiState, routing: &AlertRouting) -> bool {
     routing.lineage == NotificationChannel::lineage_text(api.lineage().unwrap_or_default())
+}
+
+fn has_heartbeat(api: &ApiState, routing: &AlertRouting) -> bool {
+    let is_failing = api.part::<ServiceRecord>().is_heartbeat_failing.load(Ordering::Relaxed);
+    routing.heartbeat_host.is_some() && is_resumed(api, routing) && !is_failing
 }
 
 /// Returns the names of the media through which an alert reaches somebody.

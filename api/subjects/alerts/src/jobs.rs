@@ -4,7 +4,7 @@ use std::{
     collections::HashMap,
     fs,
     path::{Path, PathBuf},
-    sync::{Arc, LazyLock},
+    sync::{Arc, LazyLock, atomic::Ordering},
     time::Duration,
 };
 
@@ -148,6 +148,7 @@ fn tick(api: &ApiState) {
 
     let record = api.part::<ServiceRecord>();
     *record.urgent_alerts.lock() = board.urgent_times();
+    record.is_heartbeat_failing.store(board.is_active("HeartbeatFailing"), Ordering::Relaxed);
 }
 
 /// Sends this node's report to the members that it reaches and that can read it.
