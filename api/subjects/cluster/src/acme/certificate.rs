@@ -25,6 +25,8 @@ const REQUEST_PAUSE_MS: i64 = 15 * MINUTE_MS;
 /// back. Let's Encrypt has five and 34 hours, which leaves room for the regular renewal.
 const REQUESTS_MAX: i64 = 3;
 const REQUEST_REFILL_MS: i64 = 2 * DAY_MS;
+/// Maximum difference between the clocks of two leaders, in milliseconds.
+const CLOCK_ERROR_MS: i64 = HOUR_MS;
 /// Number of failed attempts from which staff are warned.
 const WARNING_ATTEMPTS: u32 = 3;
 const ERROR_CHARS_MAX: usize = 1_000;
@@ -100,6 +102,17 @@ impl PublicCertificate {
     /// further certificate could be requested.
     pub fn renewable_ms(&self) -> i64 {
         if self.attempts > 0 { self.held_until_ms } else { self.refilled_ms - (REQUESTS_MAX - 1) * REQUEST_REFILL_MS }
+    }
+
+    /// Ends the waits that are longer than any can be. A clock that was ahead has begun them.
+    pub fn forget_postdated_waits(&mut self, now_ms: i64) {
+        let latest_start_ms = now_ms + CLOCK_ERROR_MS;
+        if self.retry_at.map_or(self.held_until_ms, Timestamp::ms) > latest_start_ms + DEMANDED_PAUSE_MS_MAX {
+            (self.retry_at, self.held_until_ms) = (None, 0);
+        }
+        if self.refilled_ms > latest_start_ms + REQUESTS_MAX * REQUEST_REFILL_MS {
+            self.refilled_ms = 0;
+        }
     }
 
     pub fn begin_attempt(&mut self, wanted: &CertificateTerms, now_ms: i64) {
@@ -249,5 +262,18 @@ mod tests {
     fn a_clock_that_runs_ahead_causes_no_flood_of_orders() {
         let (wanted, now_ms) = (terms("ca", &["a"]), 400 * DAY_MS);
         assert!(issued(&wanted, 90, now_ms).next_attempt_ms(&wanted) > now_ms);
+    }
+
+    #[test]
+    fn a_pause_from_a_clock_that_was_ahead_does_not_outlast_the_certificate() {
+        let (wanted, wrong_ms) = (terms("ca", &["a"]), 400 * DAY_MS);
+        let mut certificate = issued(&wanted, 90, wrong_ms);
+        certificate.fail("rate limited", wrong_ms, i64::MAX);
+
+        certificate.forget_postdated_waits(wrong_ms);
+        assert_eq!(certificate.next_attempt_ms(&wanted), wrong_ms + DEMANDED_PAUSE_MS_MAX);
+
+        certificate.forget_postdated_waits(DAY_MS);
+        assert_eq!((certificate.next_attempt_ms(&wanted), certificate.renewable_ms()), (60 * DAY_MS, 0));
     }
 }

@@ -108,6 +108,7 @@ struct CertificateView {
 
 fn shown(api: &ApiState, mut stored: PublicCertificate) -> CertificateView {
     let (wanted, now_ms) = (api.config.acme.as_ref().map(|config| &config.terms), api.shop.wall_ms());
+    stored.forget_postdated_waits(now_ms);
     let renewable_ms = stored.renewable_ms();
     if wanted != Some(&stored.attempted) {
         (stored.attempts, stored.last_error) = (0, None);

@@ -39,7 +39,8 @@ impl StoredCertificate {
     pub fn read(api: &ApiState) -> ApiResult<Self> {
         let id = PublicCertificate::KIND.only_id();
         let view = ReadView::of(api.shop.cluster().rows().as_ref())?;
-        let Stored { content, version, .. } = view.stored_or(id, PublicCertificate::default)?;
+        let Stored { mut content, version, .. } = view.stored_or(id, PublicCertificate::default)?;
+        content.forget_postdated_waits(api.shop.wall_ms());
         let keys = vault(api).decrypt(&content.encrypted_keys).unwrap_or_default();
         Ok(Self { content, keys, version })
     }
