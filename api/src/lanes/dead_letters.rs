@@ -137,11 +137,13 @@ async fn list(call: Call) -> ApiResult<Json<PageView<DeadLetterView>>> {
     let lane = query.read_choice("lane", &lane_names(), |name| name)?;
     let (limit, cursor) = (query.limit()?, call.cursor(&query, call.route())?);
     let view = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
-    let mut letters = newest(&view, cursor.map(|cursor| Uid(cursor.after)))?;
+    let mut letters = Vec::from_iter(newest(&view, cursor.map(|cursor| Uid(cursor.after)))?);
+    let returns = view.time_returns()?;
+    letters.sort_by_cached_key(|(id, _)| returns.rank(*id));
     let (mut data, mut last) = (Vec::new(), None);
     // The page ends before the last one read of any kind, because unread ones may follow that.
     for _ in 1..READS_MAX {
-        let Some((id, letter)) = letters.pop_last() else { break };
+        let Some((id, letter)) = letters.pop() else { break };
         last = Some(id);
         data.extend(lane.is_none_or(|lane| lane == letter.lane).then_some(letter));
         if data.len() == limit {

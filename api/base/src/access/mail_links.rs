@@ -103,17 +103,34 @@ impl LinkToken {
     }
 }
 
-/// The lineage is part of the mark, because a restore brings back states whose links were used.
-fn mark(api: &ApiState, key: &RingKey, holder: &impl LinkHolder, purpose: LinkPurpose) -> Option<u128> {
-    let state = format!("mail link:{}", holder.link_state(purpose)?);
-    Some(number::<16>(&key.secret(&state, api.lineage()?), 0))
+struct LinkSigner<'a> {
+    api: &'a ApiState,
+    /// The number of returns of the shop's time.
+    returns: usize,
 }
 
-fn token(api: &ApiState, person: Uid, holder: &impl LinkHolder, purpose: LinkPurpose, for_ms: i64) -> Option<String> {
-    let keys = api.config.keyring.keys();
-    let mark = mark(api, keys.in_use(), holder, purpose)?;
-    let expires_ms = api.shop.now_ms() + for_ms;
-    Some(LinkToken { person, mark, expires_ms }.text(keys.in_use()))
+impl<'a> LinkSigner<'a> {
+    fn new(api: &'a ApiState, view: &ReadView) -> ApiResult<Self> {
+        Ok(Self { api, returns: view.time_returns()?.0.len() })
+    }
+
+    /// The lineage is part of the mark, because a restore brings back states whose links were used. A return of the
+    /// time would prolong a link, so it ends all but invitations, which their readers cannot request again.
+    fn mark(&self, key: &RingKey, holder: &impl LinkHolder, purpose: LinkPurpose) -> Option<u128> {
+        let mut state = format!("mail link:{}", holder.link_state(purpose)?);
+        let is_invitation = purpose == LinkPurpose::Password && holder.lacks_password();
+        if self.returns > 0 && !is_invitation {
+            state = format!("return {}:{state}", self.returns);
+        }
+        Some(number::<16>(&key.secret(&state, self.api.lineage()?), 0))
+    }
+
+    fn token(&self, person: Uid, holder: &impl LinkHolder, purpose: LinkPurpose, for_ms: i64) -> Option<String> {
+        let keys = self.api.config.keyring.keys();
+        let mark = self.mark(keys.in_use(), holder, purpose)?;
+        let expires_ms = self.api.shop.now_ms() + for_ms;
+        Some(LinkToken { person, mark, expires_ms }.text(keys.in_use()))
+    }
 }
 
 /// Returns the path and the fragment of the link in a message of a scene of
@@ -125,11 +142,14 @@ fn token(api: &ApiState, person: Uid, holder: &impl LinkHolder, purpose: LinkPur
 /// # Errors
 /// Storage errors.
 pub fn link(api: &ApiState, view: &ReadView, message: &Notification) -> ApiResult<Option<String>> {
+    let signer = LinkSigner::new(api, view)?;
     Ok(match (message.staff_id, message.customer_id) {
-        (Some(id), _) => view.content::<Staff>(id.uid())?.and_then(|staff| staff_link(api, id.uid(), &staff, message)),
+        (Some(id), _) => {
+            view.content::<Staff>(id.uid())?.and_then(|staff| staff_link(&signer, id.uid(), &staff, message))
+        }
         (None, Some(id)) => {
             let of_order = message.order_id.map(|order| order_token(api, view, order)).transpose()?;
-            view.content::<Customer>(id.0)?.and_then(|customer| customer_link(api, &customer, message, of_order))
+            view.content::<Customer>(id.0)?.and_then(|customer| customer_link(&signer, &customer, message, of_order))
         }
         (None, None) => None,
     })
@@ -143,14 +163,14 @@ fn password_ms(scene: Scene, needs_password: bool) -> Option<i64> {
     (scene == Scene::Invitation && needs_password).then_some(INVITATION_MS)
 }
 
-fn staff_link(api: &ApiState, id: Uid, staff: &Staff, message: &Notification) -> Option<String> {
+fn staff_link(signer: &LinkSigner<'_>, id: Uid, staff: &Staff, message: &Notification) -> Option<String> {
     let is_own = message.address.as_ref().is_none_or(|address| *address == staff.email);
     let for_ms = password_ms(message.scene, staff.is_invited()).filter(|_| is_own)?;
-    Some(format!("/console/#/password?token={}", token(api, id, staff, LinkPurpose::Password, for_ms)?))
+    Some(format!("/console/#/password?token={}", signer.token(id, staff, LinkPurpose::Password, for_ms)?))
 }
 
 fn customer_link(
-    api: &ApiState,
+    signer: &LinkSigner<'_>,
     customer: &Customer,
     message: &Notification,
     order_token: Option<String>,
@@ -158,7 +178,7 @@ fn customer_link(
     let scene = message.scene;
     let rightful = if scene == Scene::ChangeEmail { &customer.new_email } else { &customer.email };
     let page = |name: &str, purpose: LinkPurpose, for_ms: i64| {
-        Some(format!("/account#{name}={}", token(api, customer.account_id.0, customer, purpose, for_ms)?))
+        Some(format!("/account#{name}={}", signer.token(customer.account_id.0, customer, purpose, for_ms)?))
     };
     if scene == Scene::EmailChanged {
         return Some("/account".to_owned());
@@ -195,10 +215,11 @@ pub fn holder_of<P: LinkHolder>(
     text: &str,
 ) -> ApiResult<(Document, P)> {
     let expired = || Problem::new(Code::LinkExpired, "the link has expired or was already used: request a new one");
+    let signer = LinkSigner::new(api, view)?;
     let check = |key: &RingKey, token: LinkToken| -> ApiResult<(Document, P)> {
         let document = view.document::<P>(token.person.into())?.ok_or_else(expired)?;
         let holder: P = document.read()?;
-        let is_valid = mark(api, key, &holder, purpose) == Some(token.mark)
+        let is_valid = signer.mark(key, &holder, purpose) == Some(token.mark)
             && key.covers(document.created_ms)
             && may_be_genuine(view, key, token, purpose, holder.lacks_password())?;
         if is_valid { Ok((document, holder)) } else { Err(expired()) }

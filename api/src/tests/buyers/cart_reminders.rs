@@ -188,6 +188,21 @@ async fn a_cart_gets_one_reminder_and_an_address_one_a_week() {
     assert_eq!(reminded().await, 3);
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn reminders_continue_after_a_return_of_the_time() {
+    let (world, clock) = shiftable_world();
+    clock.skip(40 * DAY_MS);
+    let shop = RemindingShop::of(MailingShop::of(Bench::in_world(Mailbox::config(), world).await).await, "1ms").await;
+    shop.cart(ADA, &shop.tea, 2).await;
+    shop.first_mail().await;
+
+    shop.mailing.bench.return_time(&clock, 40 * DAY_MS).await;
+    clock.leap(&shop.mailing.bench, 8 * DAY_MS).await;
+    shop.cart(ADA, &shop.tea, 2).await;
+    shop.mailing.mail_with("cart").await;
+    assert_eq!(shop.totals().await["reminders"], 2);
+}
+
 /// #461: the carts of customers were missed.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_customer_is_reminded_and_can_export_and_erase_all_of_it() {

@@ -12,6 +12,7 @@ use super::*;
 use crate::tests::{
     live::Client,
     mailbox::{Mail, Mailbox},
+    reconciliations::shiftable_world,
     sockets::serve,
 };
 
@@ -110,6 +111,25 @@ async fn guest_order(bench: &Bench, sku: &str) -> String {
 
 async fn orders_of(bench: &Bench, token: &str) -> Value {
     column(&bench.send(with(get("/api/v2/me/orders"), token)).await.expect(200)["data"], "order_no")
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_return_of_the_time_ends_a_reset_link_and_keeps_an_invitation() {
+    let (world, clock) = shiftable_world();
+    clock.skip(40 * DAY_MS);
+    let bench = Bench::in_world(Mailbox::config(), world).await;
+    let (mut inboxes, _) = set_up(&bench).await;
+    Shopper::customer(&bench, ADA).await;
+    let postdated = inboxes.reset_link(&bench, ADA).await;
+    let invite = json!({"email": NEW, "name": "Ada", "role": "SUPPORT", "invite": true});
+    bench.write(post("/api/v2/staff", invite)).await.expect(201);
+    let invitation = inboxes.token(NEW, "/console/#/password?token=").await;
+    bench.until("/api/v2/notifications?status=PENDING", |page| page["data"] == json!([])).await;
+
+    bench.return_time(&clock, 40 * DAY_MS).await;
+    bench.send(choose(RESET, &postdated)).await.problem(410, "LINK_EXPIRED");
+    bench.send(choose(RESET, &inboxes.reset_link(&bench, ADA).await)).await.expect(200);
+    bench.send(choose("password-reset", &invitation)).await.expect(200);
 }
 
 /// natlas #136: a link could be used again. PrestaShop #12040: other sessions stayed. authelia #2994:

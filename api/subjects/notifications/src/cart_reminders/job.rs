@@ -50,7 +50,8 @@ pub async fn run(api: &ApiState) -> ApiResult<()> {
 
         for (&id, automation) in &rules.automations {
             if automation.is_about_carts() && automation.is_active() {
-                let position = positions.get(&id).copied().unwrap_or(CartPosition::at(id.time_ms()));
+                let created_ms = api.shop.read_local()?.time_returns()?.id_ms(id);
+                let position = positions.get(&id).copied().unwrap_or(CartPosition::at(created_ms));
                 let automation = Arc::clone(automation);
                 let sweep = ReminderSweep { api: api.clone(), id, automation, position, now_ms: api.shop.now_ms() };
                 let (sweep, _) = row_steps::run(api, sweep, ReminderSweep::step).await?;
@@ -101,7 +102,9 @@ impl ReminderSweep {
         let has_reminder =
             view.document_by_code::<CartReminder>(&DocumentId::<Cart>::from(document.id).to_string())?.is_some();
         let latest = view.latest::<CartReminder>(CartReminder::to_address(&abandoned.consent.email))?;
-        let is_too_soon = latest.is_some_and(|(_, latest)| self.now_ms < latest.at.ms() + CartReminder::PERIOD_MS);
+        let returns = view.time_returns()?;
+        let latest_ms = latest.map(|(id, latest)| latest.at.ms().min(returns.id_ms(id)));
+        let is_too_soon = latest_ms.is_some_and(|latest_ms| self.now_ms < latest_ms + CartReminder::PERIOD_MS);
         if is_from_backup || has_reminder || is_too_soon {
             return Ok(None);
         }
