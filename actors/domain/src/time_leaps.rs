@@ -23,6 +23,9 @@ const ERROR_MS: i64 = MINUTE_MS;
 pub struct TimeLeaps {
     /// The latest leaps of the shop's time, the oldest first.
     pub leaps: Vec<TimeLeap>,
+    /// The time to which an operator has last asked the shop to return.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub returned_to: Option<Timestamp>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -117,7 +120,7 @@ mod tests {
     }
 
     fn after(size_ms: i64) -> TimeLeaps {
-        TimeLeaps { leaps: vec![leap(HELD_MS, FROM_MS, size_ms)] }
+        TimeLeaps { leaps: vec![leap(HELD_MS, FROM_MS, size_ms)], returned_to: None }
     }
 
     #[test]

@@ -76,6 +76,11 @@ async fn a_return_keeps_every_order_and_number_and_names_those_that_need_staff()
     assert_eq!(json!(listed), json!([["1002", "1003"], ["1003"], ["1001"], []]));
     bench.send(ask(Method::POST, RETURN)).await.problem(409, "INVALID_TRANSITION");
 
+    let trail = bench.send(get("/api/v2/audit?topic_in=settings")).await.expect(200);
+    let change = |at: usize| &trail["data"][at]["changes"][0]["after"];
+    assert_eq!(change(0)["returned_to"], plan["to"], "{trail}");
+    assert_eq!(change(1)["leaps"][0]["vouched_by"], "operator", "{trail}");
+
     let new = bench.sell(&sku, &buyer).await;
     assert_near(ms(&new["created_at"]), world.clock.wall_ms());
     let again = bench.send(get(POSTDATED)).await.expect(200);

@@ -5,7 +5,12 @@ use std::time::Duration;
 
 use agora_actors::JobResult;
 use agora_api_base::{response::problem::ApiResult, state::ApiState};
-use agora_domain::{Backoff, time::MINUTE_MS, time_leaps::TimeVoucher};
+use agora_domain::{
+    Backoff,
+    people::{Actor, Requester},
+    time::MINUTE_MS,
+    time_leaps::TimeVoucher,
+};
 use agora_raft::{ClockGap, GapState, TimeEvidence, contradict};
 use tokio::time::sleep;
 
@@ -70,7 +75,7 @@ async fn settle_gap(api: &ApiState, asked: ClockGap) -> ApiResult<()> {
 
     // Before its first epoch, a leader has dated nothing.
     if journal.reign().is_some() {
-        record::leap(api, gap, to_ms, voucher).await?;
+        record::leap(api, Requester::of(Actor::Timer), gap, to_ms, voucher).await?;
     }
     journal.weigh(gap.clock_ms, evidence);
     Ok(())
@@ -79,7 +84,7 @@ async fn settle_gap(api: &ApiState, asked: ClockGap) -> ApiResult<()> {
 async fn settle_leap(api: &ApiState) -> ApiResult<()> {
     let now_ms = api.shop.now_ms();
     if witnesses::ask(api, &[now_ms]).await.is_some_and(|time_ms| !contradict(time_ms, now_ms)) {
-        record::vouch(api, now_ms, TimeVoucher::Witness).await?;
+        record::vouch(api, Requester::of(Actor::Timer), now_ms, TimeVoucher::Witness).await?;
     }
     Ok(())
 }

@@ -217,10 +217,10 @@ async fn confirm(call: Call, _: NoBody) -> ApiResult<Json<ShopTime>> {
             return Err(Problem::new(Code::InvalidTransition, detail));
         }
         (_, Some(gap)) => {
-            record::leap(api, gap, gap.clock_ms, Some(TimeVoucher::Operator)).await?;
+            record::leap(api, call.requester(), gap, gap.clock_ms, Some(TimeVoucher::Operator)).await?;
             ask_leader(api, TimeQuery::Confirm { clock_ms: gap.clock_ms }).await?;
         }
-        (log_ms, None) => record::vouch(api, log_ms, TimeVoucher::Operator).await?,
+        (log_ms, None) => record::vouch(api, call.requester(), log_ms, TimeVoucher::Operator).await?,
     }
 
     let deadline = Instant::now() + LEADER_TIMEOUT;
@@ -288,7 +288,7 @@ async fn return_time(call: Call, OptionalBody(body): OptionalBody<ReturnShopTime
         ));
     }
 
-    record::forget_leaps_after(api, plan.to.ms()).await?;
+    record::time_return(api, call.requester(), plan.to).await?;
     await_return(api, plan.to.ms(), earlier).await.map_err(Problem::after_write)?;
     tracing::warn!(event = "time_returned", from = %plan.from, to = %plan.to, "an operator has set the time back");
     // This waits for an epoch, so that the next request finds one.
