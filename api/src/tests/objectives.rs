@@ -114,8 +114,11 @@ async fn the_status_is_disrupted_until_staff_write_that_the_problem_is_over() {
     .expect(201);
     let page = status_page(&bench, "/status").await;
     assert!(page.contains("Some services are disrupted.") && page.contains("Cards &lt;b&gt;fail"), "{page}");
+    let home = status_page(&bench, "/").await;
+    assert!(home.contains("Cards &lt;b&gt;fail") && home.contains(r#"href="/-/status"#), "{home}");
 
     publish(json!({"title": "Cards work again"})).await.expect(201);
+    assert!(!status_page(&bench, "/").await.contains("Cards "));
     let status = bench.send(get(STATUS).without("authorization")).await.expect(200);
     let titles = [0, 1].map(|at: usize| text(&status["updates"][at]["title"]));
     assert_eq!(

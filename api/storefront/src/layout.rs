@@ -4,13 +4,14 @@ use std::sync::{Arc, OnceLock};
 
 use agora_actors::ShopRules;
 use agora_api_base::{
-    kinds::{Typeface, logo_path},
+    kinds::{StatusUpdate, Typeface, logo_path},
     response::{price::currency_symbol, problem::ApiResult},
     shared::settings::settings_in,
     state::ApiState,
 };
 use agora_domain::{
     Currency,
+    document::ListKey,
     fields::{FieldOwner, FieldValues, ShownField},
     shop::ShopLanguage,
 };
@@ -32,6 +33,8 @@ use crate::{
 /// Maximum number of characters in the description of a page for search engines.
 const DESCRIPTION_CHARS_MAX: usize = 160;
 
+pub const STATUS_PATH: &str = "/-/status";
+
 /// What every page shows of the shop.
 pub struct ShopFrame {
     pub name: String,
@@ -41,6 +44,8 @@ pub struct ShopFrame {
     /// Whether the visitor has entered a closed shop, with the password or a preview link.
     pub is_behind_gate: bool,
     pub maintenance: Option<MaintenanceNotice>,
+    /// The newest update of the status page, if its problem continues.
+    pub disruption: Option<StatusUpdate>,
     /// The visible categories at the top.
     pub categories: Vec<CategoryLink>,
     pub own: OwnFrame,
@@ -61,6 +66,7 @@ impl ShopFrame {
             takes_orders: false,
             is_behind_gate: false,
             maintenance: MaintenanceNotice::current(api),
+            disruption: None,
             categories: Vec::new(),
             own: OwnFrame::default(),
             rules: None,
@@ -69,6 +75,7 @@ impl ShopFrame {
     }
 
     pub fn read(rows: &StoreRows) -> ApiResult<Self> {
+        let newest_update = rows.view().latest::<StatusUpdate>(ListKey::ALL)?;
         Ok(Self {
             name: rows.settings.name.clone().unwrap_or_default(),
             currency: rows.settings.currency,
@@ -76,6 +83,7 @@ impl ShopFrame {
             takes_orders: rows.takes_orders,
             is_behind_gate: false,
             maintenance: MaintenanceNotice::current(&rows.api),
+            disruption: newest_update.map(|(_, update)| update).filter(|update| update.is_ongoing),
             categories: rows.categories_below(None)?,
             own: OwnFrame::read(rows)?,
             rules: Some(Arc::clone(&rows.offers.rules)),
@@ -174,6 +182,12 @@ pub fn page(visit: &Visit, shop: &ShopFrame, head: &PageHead, main: &Html) -> St
         }
         @if let Some(notice) = &shop.maintenance {
             (notice.markup(visit, shop.time_zone.as_deref(), shop.takes_orders))
+        }
+        @if let Some(update) = &shop.disruption {
+            p.gate-notice role="status" {
+                strong dir="auto" { (update.words_in(visit.language.tag()).0) } " "
+                a href=(visit.link(STATUS_PATH, &[])) { (visit.say("Shop status")) }
+            }
         }
     };
     let main = html! {

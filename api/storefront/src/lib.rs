@@ -191,7 +191,7 @@ const PAGES: [(&str, StorePage); 21] = [
     ("/sitemap.xml", StorePage::Sitemap),
     ("/product-feeds/{file}", StorePage::ProductFeed),
     ("/robots.txt", StorePage::Robots),
-    (status::PATH, StorePage::Status),
+    (layout::STATUS_PATH, StorePage::Status),
     (status::SHORT_PATH, StorePage::Status),
     ("/assets/{*file}", StorePage::Asset),
     (ANY_PAGE, StorePage::Nowhere),

@@ -22,7 +22,6 @@ use crate::{
     visit::Visit,
 };
 
-pub const PATH: &str = "/-/status";
 /// The page has this address too, unless the merchant uses it.
 pub const SHORT_PATH: &str = "/status";
 
@@ -36,6 +35,7 @@ pub fn is_taken(api: &ApiState, visit: &Visit) -> bool {
 
 pub async fn page(api: &ApiState, visit: &Visit, network: Option<IpAddr>) -> String {
     let shop = frame(api, visit, network).await.unwrap_or_else(|| ShopFrame::plain(api));
+    let shop = ShopFrame { disruption: None, ..shop };
     let status = PublicStatus::read(api, shop.time_zone.as_deref());
     let title = visit.say("Shop status");
     let summary = match status.status {
@@ -95,7 +95,7 @@ pub async fn page(api: &ApiState, visit: &Visit, network: Option<IpAddr>) -> Str
         title: Some(title.to_owned()),
         is_listed: false,
         style_sheet: Some("status.css"),
-        ..PageHead::new(PATH, summary)
+        ..PageHead::new(layout::STATUS_PATH, summary)
     };
     layout::page(visit, &shop, &head, &main)
 }

@@ -23,7 +23,7 @@ pub struct StatusUpdate {
     #[serde(default)]
     #[schemars(length(max = TEXT_CHARS_MAX))]
     pub text: String,
-    /// While the newest update has this, the status is at least `degraded`.
+    /// While the newest update has this, the status is at least `degraded`, and the storefront shows its title.
     #[serde(default)]
     pub is_ongoing: bool,
     /// By language. A patch changes only the given texts, and `null` removes one.
