@@ -59,8 +59,8 @@ export const bind = (values, set, problem) => (path, label) => {
 
 /** Input that is not a stored resource. @param {any} defaults @param {any} [problem] the error of the latest attempt to send it */
 export function useDraft(defaults, problem) {
-  const { values, set } = useForm(defaults);
-  return { values, set, field: bind(values, set, problem) };
+  const { values, changed, set } = useForm(defaults);
+  return { values, changed, set, field: bind(values, set, problem) };
 }
 
 /** Asks before the page is left with unsaved input. @param {boolean} unsaved */

@@ -5,6 +5,7 @@ import { fromShopTime } from '../../browser/lib/format.js';
 import { comma, t } from '../../browser/lib/i18n.js';
 import { isInUse } from '../lib/places.js';
 import { may, session } from '../lib/session.js';
+import { href } from '../../browser/lib/router.js';
 import { html, useState } from '../../browser/lib/ui.js';
 import { Badge, Icon, Time } from '../../browser/components/basic.js';
 import { FormDialog } from '../components/dialog-form.js';
@@ -194,9 +195,11 @@ function EditPerson({ old, onSecret, onChanged, onClose }) {
   const scope = values.role === 'ANALYST' ? limit : null;
   /** @type {import('../../browser/types').SetupStep[]} */
   const steps = useResource(!old && '/setup/checklist').data?.steps ?? [];
-  const lacksMail = steps.some(step => ['MAIL_CHANNEL', 'PUBLIC_URL'].includes(step.code) && !step.is_done);
+  const lacks = (/** @type {string} */ code) => steps.some(step => step.code === code && !step.is_done);
+  const lacksMail = lacks('MAIL_CHANNEL');
+  const lacksAddress = lacks('PUBLIC_URL');
   const [choice, setInvite] = useState(/** @type {boolean | undefined} */ (undefined));
-  const invite = choice ?? (!old && !lacksMail);
+  const invite = choice ?? (!old && !lacksMail && !lacksAddress);
   const { busy, problem, run } = useWrite(onClose);
   const done = invite ? t('Invitation sent') : t('Saved');
   const save = () =>
@@ -264,6 +267,11 @@ function EditPerson({ old, onSecret, onChanged, onClose }) {
       ${lacksMail && html`
         <p class="small dim">
           ${t('The shop can’t send e-mail yet.')} <${MailSetupLink} />
+        </p>
+      `}
+      ${lacksAddress && html`
+        <p class="small dim">
+          ${t('An invitation has a link to the shop.')} <a href=${href('/settings')}>${t('Enter the shop’s public address')}</a>
         </p>
       `}
     <//>

@@ -44,7 +44,7 @@ function UpdateDialog({ before, onClose }) {
     <${Text} maxlength="120" ...${field('title', t('Title'))} />
     <${Text} lines=${5} maxlength="4000" ...${field('text', t('Text'))} />
     <${Check}
-      help=${t('The status page shows a disruption until an update without this follows.')}
+      help=${t('Every page of the storefront shows the title until an update without this follows.')}
       ...${field('is_ongoing', t('The problem continues'))}
     />
     <details>
@@ -61,6 +61,7 @@ function UpdateDialog({ before, onClose }) {
     <${FormDialog}
       title=${t('Status update')}
       required=${['title']}
+      isGuarded
       verbOf=${() => (before ? t('Save') : t('Publish'))}
       ...${{ initial, write, onClose }}>
       ${fields}

@@ -105,6 +105,9 @@ test('an owner tells buyers about a problem, and that it is over', async () => {
   await page.getByRole('button', { name: 'Write an update' }).click();
   await dialog.getByLabel('Title', { exact: true }).fill(`Cards fail ${run}`);
   await assertAccessible('/objectives');
+  const asked = page.waitForEvent('dialog').then(question => question.dismiss());
+  await page.evaluate(() => history.back());
+  await asked;
   await dialog.getByRole('button', { name: 'Publish' }).click();
 
   const row = page.locator('.line', { hasText: `Cards fail ${run}` });

@@ -49,7 +49,10 @@ export function Heartbeat({ routing, isPaused, isFailing }) {
   const state = () => {
     if (!host) return html`<p>${t('A shop that is down cannot send an alert. Let it call a service that tells you when the calls stop.')}</p>`;
     if (isPaused) return html`<${Banner} tone="warn" text=${t('The heartbeat is paused, because the shop was restored from a backup.')} />`;
-    if (isFailing) return html`<${Banner} tone="bad" text=${t('The heartbeat is not accepted')} detail=${host} />`;
+    if (isFailing) {
+      const advice = t('Copy the address from {host} again, and check that its monitor is not paused.', { host });
+      return html`<${Banner} tone="bad" text=${t('The heartbeat is not accepted')} detail=${advice} />`;
+    }
     return html`<p>${t('The shop calls {host} every 20 seconds while it can take orders.', { host })}</p>`;
   };
   return html`

@@ -200,6 +200,8 @@ export const otherFields = () => ({
   file_name: t('File'),
   filters: t('Filters'),
   used_by: t('Joining host'),
+  leaps: t('Leaps of the time'),
+  returned_to: t('Set back to'),
   restored_state_at: t('Restored state'),
   saved_recovery_file: t('Recovery file saved'),
   node: t('Node'),
