@@ -105,3 +105,57 @@ async fn a_return_reaches_a_node_that_was_down_and_outlasts_elections_and_restar
     eventually("the right time on all nodes", || (1..=3).all(|id| is_right(&cluster, id)).then_some(())).await;
     cluster.shutdown().await;
 }
+
+/// The clock is simulated. Each number is a sequence of three faults, with one digit for each.
+#[tokio::test(start_paused = true)]
+async fn leaps_returns_elections_and_restarts_in_any_order_lose_no_write() {
+    const FAULTS: u32 = 4;
+    for sequence in 0..FAULTS.pow(3) {
+        let mut cluster = Cluster::at_level(3, |config| config.trusts_clocks = true, Exec::Inline, 10).await;
+        cluster.write("first").await;
+        let right_ms = cluster.node(cluster.leader().await.0).journal().log_time_ms();
+        let mut written = vec![b"first".to_vec()];
+        let mut ahead_ms = 0;
+
+        for step in 0..3 {
+            let leader = cluster.leader().await.0;
+            let mut down = Vec::new();
+            match sequence / FAULTS.pow(step) % FAULTS {
+                0 => ahead_ms += 40 * DAY_MS,
+                1 => ahead_ms = 0,
+                // The clocks change back and forth while a node is away.
+                2 => (down, ahead_ms) = (vec![leader], if ahead_ms == 0 { 2 * HOUR_MS } else { 0 }),
+                _ => (down, ahead_ms) = (vec![1, 2, 3], ahead_ms + 7 * DAY_MS),
+            }
+            for id in &down {
+                cluster.kill(*id).await;
+            }
+            cluster.skew.values().for_each(|skew| skew.store(ahead_ms, Ordering::Relaxed));
+            while down.len() > 1 {
+                cluster.restart(down.remove(0)).await;
+            }
+
+            let has_time = |cluster: &Cluster| {
+                let mut times_ms = cluster.nodes.values().map(|node| node.journal().log_time_ms());
+                times_ms.all(|time_ms| (time_ms - right_ms - ahead_ms).abs() < HOUR_MS).then_some(())
+            };
+            eventually(&format!("the time of step {step} in sequence {sequence}"), || {
+                for journal in cluster.nodes.values().map(|node| node.journal()) {
+                    journal.clock_gap().and_then(|gap| gap.return_ms()).inspect(|to_ms| journal.return_time(*to_ms));
+                }
+                has_time(&cluster)
+            })
+            .await;
+
+            let name = format!("step {step}");
+            cluster.write(&name).await;
+            written.push(name.into_bytes());
+            for id in down {
+                cluster.restart(id).await;
+            }
+            assert_eq!(cluster.settled().await, written, "sequence {sequence}");
+            assert!(has_time(&cluster).is_some(), "step {step} of sequence {sequence}");
+        }
+        cluster.shutdown().await;
+    }
+}

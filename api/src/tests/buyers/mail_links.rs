@@ -653,6 +653,23 @@ async fn imported_customers_are_invited_once_and_at_intervals() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn an_invitation_does_not_queue_behind_a_postdated_one() {
+    let (world, clock) = shiftable_world();
+    clock.skip(40 * DAY_MS);
+    let bench = Bench::in_world(Mailbox::config(), world).await;
+    let (mut inboxes, _) = set_up(&bench).await;
+    let mut invite = async |email: &str| {
+        bench.import("?mode=customers&map=1=name,2=email", format!("Name,Mail\nAda,{email}\n")).await;
+        bench.write(post("/api/v2/customers/invite", json!({}))).await.expect(202);
+        inboxes.token(email, "#password=").await
+    };
+
+    invite(ADA).await;
+    bench.return_time(&clock, 40 * DAY_MS).await;
+    bench.send(choose(RESET, &invite(NEW).await)).await.expect(200);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_guest_gets_the_links_of_the_own_orders() {
     let (bench, mut inboxes, tea) = mailing_shop().await;
     let (first, second) = (guest_order(&bench, &tea).await, guest_order(&bench, &tea).await);

@@ -19,7 +19,10 @@ use agora_domain::{
 };
 use agora_fake_providers::FakeMessageServices;
 
-use super::{super::mailbox::Mailbox, *};
+use super::{
+    super::{mailbox::Mailbox, reconciliations::shiftable_world},
+    *,
+};
 
 const PAUSED: &str = "/api/v2/paused-work";
 const CHANNELS: &str = "/api/v2/notification-channels";
@@ -36,7 +39,10 @@ struct RestoredShop {
 
 impl RestoredShop {
     async fn start() -> Self {
-        let bench = Bench::with(ApiConfig { webhooks_reach_private_networks: true, ..Mailbox::config() }).await;
+        Self::of(Bench::with(ApiConfig { webhooks_reach_private_networks: true, ..Mailbox::config() }).await).await
+    }
+
+    async fn of(bench: Bench) -> Self {
         let settings = json!({"public_url": "https://shop.example"});
         bench.write(change("/api/v2/settings", settings).header("if-match", "*")).await.expect(200);
         let checkout = json!({"payment_methods": ["cash_on_delivery", "bank_transfer"], "bank_details": "IBAN DE02"});
@@ -158,6 +164,20 @@ async fn many_messages_survive_a_pause_of_days_and_a_reset_is_refused_with_the_r
 
     shop.bench.write(post(&format!("{CHANNELS}/{mail}/resume"), json!({}))).await.expect(200);
     shop.messages("medium=EMAIL&scene=order.bank_details&status=SENT", 51).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_message_that_was_held_before_a_return_of_the_time_does_not_wait_for_its_date() {
+    let (world, clock) = shiftable_world();
+    clock.skip(40 * DAY_MS);
+    let shop = RestoredShop::of(Bench::in_world(Mailbox::config(), world).await).await;
+    shop.paused_mail().await;
+    shop.buy("ada", "bank_transfer").await;
+    shop.messages(PENDING_MAILS, 1).await;
+
+    shop.bench.return_time(&clock, 40 * DAY_MS).await;
+    shop.bench.send(resume(json!({}))).await.expect(200);
+    shop.messages("medium=EMAIL&status=SENT", 1).await;
 }
 
 /// buttondown/roadmap#2941: nothing reminded authors of a paused e-mail.
