@@ -134,6 +134,11 @@ impl ServiceHistory {
         }
     }
 
+    /// Returns a history with only the times in which a service has failed or was degraded.
+    pub fn disruptions(&self) -> Self {
+        Self { failing: self.failing.clone(), degraded: self.degraded.clone(), ..Self::default() }
+    }
+
     pub fn merge(&mut self, other: Self) {
         self.serving.merge(&other.serving);
         self.maintenance.merge(&other.maintenance);

@@ -25,14 +25,14 @@ use crate::{
 
 const PEER_SERVICE: &str = "objectives";
 const OBSERVE_INTERVAL: Duration = Duration::from_secs(1);
-/// It must stay well below the time after which a node counts as stalled.
-const DORMANT_OBSERVE_INTERVAL: Duration = Duration::from_secs(3);
+/// Interval between two observations of a dormant node, well below the time after which it counts as stalled.
+const DORMANT_OBSERVE_INTERVAL: Duration = Duration::from_secs(2);
 /// Interval until a starting node has a majority, so that it stops showing an outage when it is ready.
 const START_INTERVAL: Duration = Duration::from_millis(100);
 /// Interval between two exchanges, and the time that a crash can lose.
 const EXCHANGE_INTERVAL: Duration = Duration::from_secs(10);
-/// The members of a dormant node all serve, so their histories differ only in the requests that they count.
-const DORMANT_EXCHANGE_INTERVAL: Duration = Duration::from_secs(60);
+/// The query of a dormant node, which needs only what decides the status. Earlier releases reply with everything.
+const DISRUPTIONS_QUERY: &[u8] = b"disruptions";
 /// Maximum time for one member's reply.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(1);
 /// Time for which the clock may be wrong after a start, or after a jump that is longer than this.
@@ -47,7 +47,15 @@ pub fn start(api: &ApiState) {
     }
     let board = Arc::clone(ServiceBoard::of(api));
     board.lock().last = observation(api, Duration::ZERO);
-    let reply = move |_: &[u8], _: i64| serde_json::to_vec(&board.lock().history).ok();
+    let reply = move |query: &[u8], _: i64| {
+        let history = &board.lock().history;
+        let json = if query == DISRUPTIONS_QUERY {
+            serde_json::to_vec(&history.disruptions())
+        } else {
+            serde_json::to_vec(history)
+        };
+        json.ok()
+    };
     api.shop.serve_as_leader(PEER_SERVICE, Arc::new(reply));
     let (observer, keeper) = (api.clone(), api.clone());
     api.shop.start_node_job("objectives", move || observe(observer.clone()));
@@ -151,13 +159,18 @@ fn is_provider_down(lanes: &[LaneStatus]) -> bool {
 
 /// Merges the histories of the members that this node reaches.
 pub async fn exchange(api: &ApiState) {
+    ask_members(api, &[]).await;
+}
+
+async fn ask_members(api: &ApiState, query: &[u8]) {
     if api.shop.cluster().journal().feature_level() < AUDIT_LEVEL {
         return;
     }
     for member in api.status().members {
         if member.id != api.node
             && member.is_reached()
-            && let Some(reply) = api.shop.ask_member(member.id, PEER_SERVICE, &[], Instant::now() + REPLY_TIMEOUT).await
+            && let Some(reply) =
+                api.shop.ask_member(member.id, PEER_SERVICE, query, Instant::now() + REPLY_TIMEOUT).await
             && let Err(error) = merge(api, &reply)
         {
             tracing::debug!(member = member.id, %error, "cannot read a member's history of the objectives");
@@ -173,13 +186,11 @@ fn merge(api: &ApiState, json: &[u8]) -> io::Result<()> {
 
 async fn keep(api: ApiState) -> JobResult {
     let (mut stop, mut has_failed) = (api.stop.subscribe(), false);
-    let mut exchanged = Instant::now();
     loop {
         let is_stopping = timeout(EXCHANGE_INTERVAL, stop.changed()).await.is_ok();
-        let is_due = !api.shop.cluster().is_dormant() || exchanged.elapsed() >= DORMANT_EXCHANGE_INTERVAL;
-        if is_due && !is_stopping {
-            exchange(&api).await;
-            exchanged = Instant::now();
+        if !is_stopping {
+            let query = if api.shop.cluster().is_dormant() { DISRUPTIONS_QUERY } else { &[] };
+            ask_members(&api, query).await;
         }
         let Some(path) = file_path(&api) else { continue };
         let history = ServiceBoard::of(&api).lock().history.clone();
