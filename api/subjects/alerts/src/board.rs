@@ -43,8 +43,9 @@ const RETRY_STEP_MS: u64 = 5_000;
 const RETRY_STEPS_MAX: u64 = 12;
 /// Time for which a node may stay away after an orderly stop.
 const RESTART_MS: u64 = 5 * 60_000;
-/// Maximum absence of a node that counts as a crash. After a longer one, it was reported as lost.
-const CRASH_MS: u64 = 9_000;
+/// Maximum absence of a node that counts as a crash, with two ticks of a dormant one. After a longer one, it was
+/// reported as lost.
+const CRASH_MS: u64 = 11_000;
 /// Time for which a crash is reported, so that repeated ones are one alert.
 const CRASH_KEEP_MS: u64 = 15 * 60_000;
 /// Time that the rules about shares of requests cover.
@@ -123,9 +124,9 @@ struct AlertInstance {
 #[derive(Default)]
 pub struct AlertBoard {
     pub policy: Option<Arc<AlertPolicy>>,
-    pub values: MetricValues,
+    values: MetricValues,
     /// Whether the last tick has had the same values. Then only the rules that were met are evaluated again.
-    pub knows_results: bool,
+    knows_results: bool,
     pub started_ms: i64,
     /// Whether this node has reached a leader since its start.
     pub has_joined: bool,
@@ -154,6 +155,19 @@ impl AlertBoard {
     pub fn set_values(&mut self, values: MetricValues) {
         self.values = values;
         self.knows_results = false;
+    }
+
+    pub fn update_values(&mut self, some: MetricValues) {
+        self.knows_results &= some.is_empty();
+        self.values.extend(some);
+    }
+
+    pub fn has_values(&self) -> bool {
+        !self.values.is_empty()
+    }
+
+    pub fn meets_a_rule(&self) -> bool {
+        self.conditions.iter().any(|(_, pending)| !pending.is_empty())
     }
 
     pub fn stop(&mut self) {
@@ -241,6 +255,7 @@ impl AlertBoard {
         self.crashes.retain(|_, at_ms| now_ms.abs_diff(*at_ms) < CRASH_KEEP_MS);
         self.relay(now_ms);
         self.evaluate(now_ms);
+        self.knows_results = true;
         self.gather(now_ms);
         self.expire(members, now_ms);
         let is_ready = now_ms.abs_diff(self.started_ms) >= WARM_UP_MS && !self.own.is_stopping;

@@ -15,7 +15,10 @@ use agora_api_base::{
     state::ApiState,
 };
 use agora_domain::AUDIT_LEVEL;
-use tokio::{task::JoinHandle, time::Instant};
+use tokio::{
+    task::JoinHandle,
+    time::{Instant, sleep},
+};
 
 use crate::{
     board::{QUIET, SharedBoard, board_of},
@@ -29,11 +32,12 @@ use crate::{
 
 const SERVICE: &str = "alerts";
 const TICK: Duration = Duration::from_secs(1);
-/// Two of these must be less than the time for which a report counts.
+/// Tick of a dormant node. Two of them must be less than the time for which a report counts.
 const DORMANT_TICK: Duration = Duration::from_secs(2);
 /// Interval between two readings of all metrics.
 const SAMPLE_INTERVAL: Duration = Duration::from_secs(4);
-const DORMANT_SAMPLE_INTERVAL: Duration = Duration::from_secs(18);
+/// That of a dormant node while no rule is met. With two ticks, a P1 is still sent within 15 seconds.
+const DORMANT_SAMPLE_INTERVAL: Duration = Duration::from_secs(8);
 /// Maximum time by which the last report delays the stop of a node.
 const STOP_TIMEOUT: Duration = Duration::from_millis(500);
 
@@ -90,7 +94,11 @@ async fn sample(api: ApiState, file: PathBuf) -> JobResult {
             if notices != stored && store(&file, &notices).is_ok() { notices } else { stored }
         };
         stored = api.shop.run_blocking(work).await.map_err(|error| error.to_string())?;
-        api.shop.cluster().pause_up_to(SAMPLE_INTERVAL, DORMANT_SAMPLE_INTERVAL).await;
+        sleep(SAMPLE_INTERVAL).await;
+        // A rule must not fire because one old value has met it for long enough.
+        if api.shop.cluster().is_dormant() && !board_of(&api).meets_a_rule() {
+            api.shop.cluster().pause_up_to(Duration::ZERO, DORMANT_SAMPLE_INTERVAL).await;
+        }
     }
 }
 
@@ -125,17 +133,15 @@ fn tick(api: &ApiState) {
     let (status, mut page) = (api.status(), MetricsPage::only(|_| true));
     let ids: Vec<u64> = members(&status).iter().map(|member| member.id).collect();
     // The next sample has these metrics too, and a failure of a member wakes the node.
-    let is_dormant = api.shop.cluster().is_dormant();
-    if !is_dormant {
+    if !api.shop.cluster().is_dormant() {
         write_from_memory(api, &status, &mut page);
     }
     let mut board = board_of(api);
     // Before the first sample, the counters would seem to begin at zero.
-    if ids.is_empty() || board.values.is_empty() {
+    if ids.is_empty() || !board.has_values() {
         return;
     }
-    board.values.extend(read_page(&page.0, &|_| true));
-    board.knows_results &= is_dormant;
+    board.update_values(read_page(&page.0, &|_| true));
     for (id, news) in board.tick(&ids, api.shop.wall_ms()) {
         let (api, policy) = (api.clone(), board.policy.clone().unwrap_or_default());
         tokio::spawn(async move {
@@ -144,7 +150,6 @@ fn tick(api: &ApiState) {
             send_report(&api, 2 * TICK);
         });
     }
-    board.knows_results = true;
 
     let record = api.part::<ServiceRecord>();
     *record.urgent_alerts.lock() = board.urgent_times();

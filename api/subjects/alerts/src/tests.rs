@@ -94,7 +94,6 @@ impl Nodes {
                     self.boards[at].finish(&id, &news, error, self.now_ms);
                     self.last = news;
                 }
-                self.boards[at].knows_results = true;
             }
             for (from, to) in [(0, 1), (0, 2), (1, 0), (1, 2), (2, 0), (2, 1)] {
                 if self.apart != Some(from) && self.apart != Some(to) && !self.cuts.contains(&(from, to)) {
