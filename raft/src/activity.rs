@@ -16,7 +16,7 @@ use crate::world::Clock;
 
 /// Time without activity after which a node is idle. Work that follows from an entry must be found in it.
 const IDLE_AFTER: Duration = Duration::from_secs(3);
-/// Interval between two wake-ups of an idle node. Work that becomes due by time alone is at most this late.
+/// Interval between two wake-ups of an idle node. Work that becomes due by time alone is this late, until it is dormant.
 pub(crate) const IDLE_INTERVAL: Duration = Duration::from_secs(1);
 /// Time without activity after which a node is dormant.
 const DORMANT_AFTER: Duration = Duration::from_secs(15);

@@ -12,7 +12,7 @@ use crate::core::Core;
 const CHECK_INTERVAL: Duration = Duration::from_millis(50);
 
 pub(crate) async fn pace(core: Arc<Core>) {
-    let (config, pulse) = (&core.config, &core.pulse);
+    let Core { config, pulse, .. } = &*core;
     // A response that is older than `election_min_ms` counts as late, and wakes the node.
     let dormant_interval = Duration::from_millis((config.election_min_ms * 2 / 3).min(config.heartbeat_ms * 2));
     let mut was_automatic = true;

@@ -177,6 +177,7 @@ impl<V: FeedView> Follower<V> {
         if let Some(followed) = self.shared.state.read().as_ref() {
             followed.saving.lock().take();
         }
+        self.shared.activity.lock().thread.iter().for_each(Thread::unpark);
     }
 
     /// Calls [`Self::reach_in`] for the whole view.

@@ -34,6 +34,8 @@ use super::{SEARCH_INTERVAL, STEP_TIMEOUT};
 const STEP_ITEMS_MAX: usize = 1_000;
 /// Maximum number of concurrent writes. Orders in the same log entry wait for them.
 const WRITES_MAX: usize = 16;
+/// Interval between two steps of a dormant node. A sale can begin by time alone.
+const DORMANT_INTERVAL: Duration = Duration::from_secs(1);
 
 #[derive(Default)]
 struct MatchSearch {
@@ -75,7 +77,7 @@ pub async fn follow(api: ApiState, job: Job) -> ApiResult<()> {
         if is_behind {
             sleep(Duration::from_millis(1)).await;
         } else {
-            api.shop.cluster().pause(SEARCH_INTERVAL).await;
+            api.shop.cluster().pause_up_to(SEARCH_INTERVAL, DORMANT_INTERVAL).await;
         }
     }
 }

@@ -36,8 +36,8 @@ const WAIT_MAX: Duration = Duration::from_secs(12 * 3_600);
 const ARCHIVE_WAIT_MAX: Duration = Duration::from_secs(10 * 3_600);
 /// Factor by which rows grow when they can no longer be compressed.
 const ENCRYPTED_GROWTH: u64 = 3;
-/// Number of checks between two searches for leftovers.
-const CHECKS_PER_SEARCH: u64 = 10;
+/// Interval between two searches for leftovers.
+const SEARCH_INTERVAL: Duration = Duration::from_secs(10);
 /// Time for the followers to get the entries that are to be purged.
 const FOLLOWERS_GRACE: Duration = Duration::from_secs(1);
 
@@ -53,9 +53,11 @@ fn watch(api: &ApiState, runtime: &Handle) {
     let work = &api.part::<DiskBoard>().work;
     let mut erased = ErasedData::load(api);
     let mut pause = CHECK_PAUSE;
-    for check in (0..CHECKS_PER_SEARCH).cycle() {
-        if check == 0 {
+    let mut search_at = Instant::now();
+    loop {
+        if Instant::now() >= search_at {
             find_leftovers(api);
+            search_at = Instant::now() + SEARCH_INTERVAL;
         }
 
         let problem = rewrite_if_due(api, runtime, &mut erased).err().map(|error| error.to_string());
