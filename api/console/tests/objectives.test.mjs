@@ -112,6 +112,10 @@ test('an owner tells buyers about a problem, and that it is over', async () => {
 
   const row = page.locator('.line', { hasText: `Cards fail ${run}` });
   await row.getByText('Ongoing').waitFor();
+  await page.goto(new URL('/?lang=en', page.url()).href);
+  await page.getByRole('status').getByRole('link', { name: 'Shop status' }).waitFor();
+  await assertAccessible('/');
+  await page.goBack();
   await row.getByRole('button', { name: 'Edit' }).click();
   await dialog.getByLabel('The problem continues').uncheck();
   await dialog.getByRole('button', { name: 'Save' }).click();

@@ -75,7 +75,8 @@ impl ShopFrame {
     }
 
     pub fn read(rows: &StoreRows) -> ApiResult<Self> {
-        let newest_update = rows.view().latest::<StatusUpdate>(ListKey::ALL)?;
+        // The shop must sell even if an update cannot be read.
+        let newest_update = rows.view().latest::<StatusUpdate>(ListKey::ALL).ok().flatten();
         Ok(Self {
             name: rows.settings.name.clone().unwrap_or_default(),
             currency: rows.settings.currency,

@@ -201,7 +201,7 @@ export const otherFields = () => ({
   filters: t('Filters'),
   used_by: t('Joining host'),
   leaps: t('Leaps of the time'),
-  returned_to: t('Set back to'),
+  returned_to: t('Return requested to'),
   restored_state_at: t('Restored state'),
   saved_recovery_file: t('Recovery file saved'),
   node: t('Node'),

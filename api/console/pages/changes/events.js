@@ -438,7 +438,7 @@ export const names = () =>
     'media.file.created': t('File uploaded'),
     'shop.shared_settings.changed': t('Shared configuration saved'),
     'shop.feed_retention.changed': t('Retention of events changed'),
-    'shop.time_leaps.changed': t('The shop’s time was corrected'),
+    'shop.time_leaps.changed': t('The shop’s time has changed'),
     'shop.roster.changed': t('A node’s join has progressed'),
     'shop.maintenance.changed': t('Maintenance changed'),
     'shop.order_numbering.changed': t('Order numbers changed'),
