@@ -124,8 +124,14 @@ async fn leaps_returns_elections_and_restarts_in_any_order_lose_no_write() {
                 0 => ahead_ms += 40 * DAY_MS,
                 1 => ahead_ms = 0,
                 // The clocks change back and forth while a node is away.
-                2 => (down, ahead_ms) = (vec![leader], if ahead_ms == 0 { 2 * HOUR_MS } else { 0 }),
-                _ => (down, ahead_ms) = (vec![1, 2, 3], ahead_ms + 7 * DAY_MS),
+                2 => {
+                    down = vec![leader];
+                    ahead_ms = if ahead_ms == 0 { 2 * HOUR_MS } else { 0 };
+                }
+                _ => {
+                    down = vec![1, 2, 3];
+                    ahead_ms += 7 * DAY_MS;
+                }
             }
             for id in &down {
                 cluster.kill(*id).await;

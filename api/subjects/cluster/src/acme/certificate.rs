@@ -108,7 +108,8 @@ impl PublicCertificate {
     pub fn forget_postdated_waits(&mut self, now_ms: i64) {
         let latest_start_ms = now_ms + CLOCK_ERROR_MS;
         if self.retry_at.map_or(self.held_until_ms, Timestamp::ms) > latest_start_ms + DEMANDED_PAUSE_MS_MAX {
-            (self.retry_at, self.held_until_ms) = (None, 0);
+            self.retry_at = None;
+            self.held_until_ms = 0;
         }
         if self.refilled_ms > latest_start_ms + REQUESTS_MAX * REQUEST_REFILL_MS {
             self.refilled_ms = 0;
@@ -266,7 +267,8 @@ mod tests {
 
     #[test]
     fn a_pause_from_a_clock_that_was_ahead_does_not_outlast_the_certificate() {
-        let (wanted, wrong_ms) = (terms("ca", &["a"]), 400 * DAY_MS);
+        let wanted = terms("ca", &["a"]);
+        let wrong_ms = 400 * DAY_MS;
         let mut certificate = issued(&wanted, 90, wrong_ms);
         certificate.fail("rate limited", wrong_ms, i64::MAX);
 
