@@ -50,8 +50,10 @@ pub async fn run(api: &ApiState) -> ApiResult<()> {
 
         for (&id, automation) in &rules.automations {
             if automation.is_about_carts() && automation.is_active() {
-                let created_ms = api.shop.read_local()?.time_returns()?.id_ms(id);
-                let position = positions.get(&id).copied().unwrap_or(CartPosition::at(created_ms));
+                let position = match positions.get(&id) {
+                    Some(position) => *position,
+                    None => CartPosition::at(api.shop.read_local()?.time_returns()?.id_ms(id)),
+                };
                 let automation = Arc::clone(automation);
                 let sweep = ReminderSweep { api: api.clone(), id, automation, position, now_ms: api.shop.now_ms() };
                 let (sweep, _) = row_steps::run(api, sweep, ReminderSweep::step).await?;
