@@ -28,6 +28,8 @@ from nodes import kill, spawn, wait
 
 # The cases mostly wait.
 CASES_AT_ONCE = 3
+# Time without a write after which all nodes are dormant.
+DORMANT_S = 25
 MINUTES = float(os.environ.get("ALERTS_MINUTES", 60 if os.environ.get("AGORA_LONG") else 0.2))
 
 
@@ -93,6 +95,20 @@ def n3_black_hole(shop: Shop) -> None:
 def n4_leader_paused(shop: Shop) -> None:
     shop.first.process.send_signal(signal.SIGSTOP)
     shop.expect("NodeLost")
+
+
+def n4_dormant_leader_paused(shop: Shop) -> None:
+    """Dormant nodes evaluate their rules less often."""
+    time.sleep(DORMANT_S)
+    shop.since = time.time()
+    n4_leader_paused(shop)
+
+
+def n5_dormant_majority_killed(shop: Shop) -> None:
+    time.sleep(DORMANT_S)
+    shop.since = time.time()
+    kill(shop.first, shop.second)
+    shop.expect("NoQuorum")
 
 
 def n5_leader_killed(shop: Shop) -> None:
@@ -246,6 +262,8 @@ CASES = {
         n1_leader_cut_off,
         faults_outside_the_cluster,
         planned_work,
+        n4_dormant_leader_paused,
+        n5_dormant_majority_killed,
         n8_full_disks,
         n15_clock_jump,
         n5_majority_killed,
