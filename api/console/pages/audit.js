@@ -409,7 +409,8 @@ function ChangeDetails({ change, record, onLeave }) {
   const { reason, note, quantity } = /** @type {{ reason?: string, note?: string, quantity?: number }} */ (change.data ?? {});
   const secret = secrets.filter(name => TELLING_SECRETS.includes(name));
   const [rows, page, amounts] = [differences(change), pageOf(change), amountsOf([change])];
-  const name = objectName(change) ?? object;
+  // A document that exists only once has a small number as its id, which tells a reader nothing.
+  const name = objectName(change) ?? (/_0{20}/.test(object ?? '') ? '' : object);
   return html`
     <section class="audit-change">
       <div class="line" data-wrap>

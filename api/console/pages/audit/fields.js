@@ -200,6 +200,8 @@ export const otherFields = () => ({
   file_name: t('File'),
   filters: t('Filters'),
   used_by: t('Joining host'),
+  heartbeat_host: t('Heartbeat'),
+  is_ongoing: t('The problem continues'),
   leaps: t('Leaps of the time'),
   returned_to: t('Return requested to'),
   restored_state_at: t('Restored state'),
