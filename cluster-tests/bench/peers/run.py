@@ -5,7 +5,8 @@ One order is: a key that must be new; one to three lines; for each SKU available
 refused; available down, reserved up; the order's row, its lines, the key and one event of the feed; acknowledged only
 when it is durable. See methods.md in the folder above for what is compared and how.
 
-With --checkout, the work is a guest's whole checkout instead, and the peer is Vendure 3, which needs Node.js and npm.
+With --checkout, the work is a guest's whole checkout instead, and the peers are Vendure 3 and Medusa 2, which need
+Node.js and npm.
 
 Linux and root: packages come from Debian, PostgreSQL and Redis run as their own users. Every server listens on loopback
 under a fresh password, keeps its data in a temporary directory, and is stopped and removed however the run ends.
@@ -36,13 +37,14 @@ PACKAGES = ["postgresql-15", "redis-server"]
 GENERATOR = ROOT / "target/release/examples/redis_orders"
 AGORA = "agora"
 BASELINE = "baseline"
-VENDURE = "vendure"
-VENDURE_HOME = ROOT / "target/tools/vendure"
+# The peers of --checkout, with the packages that have their versions.
+SHOPS = {"vendure": "@vendure/core", "medusa": "@medusajs/medusa"}
+TOOLS = ROOT / "target/tools"
 # With --checkout, these two take the place of the distributions.
 CHECKOUT, SCARCE = "checkout", "scarce"
 SCARCE_UNITS, SCARCE_BUYERS = 20, 60
-# Time for Vendure to create its tables and goods, to start, or to serve its last buyers.
-VENDURE_TIMEOUT_S = 300
+# Time for another shop to create its tables or goods, to start, or to serve its last buyers.
+SHOP_TIMEOUT_S = 600
 PEERS = ["postgres", "postgres+standby", "redis", "redis+replica"]
 SKUS = {"hot": 1_000, "uniform": 10_000}
 ACCOUNTS = 1_000
@@ -73,7 +75,7 @@ class Servers:
     def __init__(self):
         self.running = []
 
-    def start(self, command, log, env=None, user=None, death="KILL"):
+    def start(self, command, log, env=None, user=None, death="KILL", cwd: Path | str = "/"):
         """Starts a process that dies with this one, even where this one has no time to say so."""
         prefix = ["setpriv", f"--pdeathsig={death}"]
         if user:
@@ -86,7 +88,7 @@ class Servers:
                 stderr=out,
                 env=env,
                 start_new_session=True,
-                cwd="/",
+                cwd=cwd,
             )
         self.running.append((process, log, signal.Signals[f"SIG{death}"]))
         return process
@@ -121,7 +123,7 @@ def tail(path, lines=15):
     return ""
 
 
-def call(command, timeout_s, what, env=None, stdin=None):
+def call(command, timeout_s, what, env=None, stdin=None, cwd: Path | str = "/"):
     """Runs a command to its end and returns what it printed."""
     try:
         done = subprocess.run(
@@ -132,7 +134,7 @@ def call(command, timeout_s, what, env=None, stdin=None):
             text=True,
             timeout=timeout_s,
             env=env,
-            cwd="/",
+            cwd=cwd,
             check=False,
         )
     except FileNotFoundError as error:
@@ -176,6 +178,10 @@ def cpu_us(pids):
             elif int(fields[1]) in wanted:
                 ticks += sum(int(field) for field in fields[11:13])
     return ticks * TICK_US
+
+
+def each_cpu_us(pids: list[int], since: list[float] | None = None) -> list[float]:
+    return [cpu_us([pid]) - before for pid, before in zip(pids, since or [0] * len(pids), strict=True)]
 
 
 def own_cpu_us(pid):
@@ -226,13 +232,15 @@ class Cell:
         return path
 
     def figures(self, orders, seconds, p50_ms, p99_ms, server_us, generator_us):
+        """`server_us` has the time of each server, beginning with the primary."""
         if orders == 0:
             raise Failed("no order was answered")
         return {
             "orders_per_second": orders / seconds,
             "p50_ms": p50_ms,
             "p99_ms": p99_ms,
-            "server_cpu_us_per_order": server_us / orders,
+            "server_cpu_us_per_order": sum(server_us) / orders,
+            "primary_cpu_us_per_order": server_us[0] / orders,
             "generator_cpu_us_per_order": generator_us / orders,
         }
 
@@ -349,9 +357,9 @@ class Postgres(Cell):
         await_true("pgbench orders", lambda: written.exists() and written.stat().st_size > 0, self.servers)
         time.sleep(args.warmup)
         pids = [process.pid for process in processes]
-        begun, server, load = time.time(), cpu_us(pids), own_cpu_us(generator.pid)
+        begun, server, load = time.time(), each_cpu_us(pids), own_cpu_us(generator.pid)
         time.sleep(args.seconds)
-        ended, server, load = time.time(), cpu_us(pids) - server, own_cpu_us(generator.pid) - load
+        ended, server, load = time.time(), each_cpu_us(pids, server), own_cpu_us(generator.pid) - load
         if generator.wait(START_TIMEOUT_S) != 0:
             raise Failed(f"pgbench ended with {generator.returncode}:\n{tail(self.dir / 'pgbench.log')}")
         self.servers.stop(generator)
@@ -439,13 +447,13 @@ class Redis(Cell):
         pids = [process.pid for process in processes]
         said = lambda word: lambda: word in log.read_text().split()
         await_true("the generator measures", said("measuring"), self.servers, args.warmup + START_TIMEOUT_S)
-        server, load = cpu_us(pids), own_cpu_us(generator.pid)
+        server, load = each_cpu_us(pids), own_cpu_us(generator.pid)
         time.sleep(max(0, args.seconds - 0.5))
         while "measured" not in log.read_text().split() and generator.poll() is None:
             time.sleep(0.01)
         with contextlib.suppress(OSError):
             load = own_cpu_us(generator.pid) - load
-        server = cpu_us(pids) - server
+        server = each_cpu_us(pids, server)
         if generator.wait(START_TIMEOUT_S) != 0:
             raise Failed(f"redis_orders ended with {generator.returncode}:\n{tail(log)}")
         self.servers.stop(generator)
@@ -463,8 +471,12 @@ class Redis(Cell):
                 raise Failed(f"Redis on port {port} holds {orders} orders and {events} events; {counted} were counted")
 
 
-class Vendure(Postgres):
+class Shop(Postgres):
     """A server for each core and a worker, with one PostgreSQL, and Redis as their cache."""
+
+    # Its folder, and the query that counts its paid orders.
+    name: str
+    paid_orders: str
 
     def __init__(self, *cell: object) -> None:
         super().__init__(*cell, standby=False)
@@ -482,38 +494,36 @@ class Vendure(Postgres):
         cache.password = cache.env["REDISCLI_AUTH"] = self.password
         processes = [self.start_primary(), cache.serve(cache.ports[0])]
         cache.cli(cache.ports[0], "config", "set", "appendonly", "no")
-        env = dict(self.env, VENDURE_DISABLE_TELEMETRY="true", NODE_ENV="production", TZ="UTC", POOL_SIZE=str(self.pool),
-                   NODE_PATH=str(VENDURE_HOME / "node_modules"), REDIS_PORT=str(cache.ports[0]))
-        shop = ["node", HERE / "vendure/shop.cjs"]
-        units = SCARCE_UNITS if self.distribution == SCARCE else UNITS
-        call([*shop, "fill", units, self.goods], VENDURE_TIMEOUT_S, "filling Vendure", env=env)
+        env = dict(self.env, NODE_ENV="production", TZ="UTC", POOL_SIZE=str(self.pool), REDIS_PORT=str(cache.ports[0]))
+        processes += self.open(env, SCARCE_UNITS if self.distribution == SCARCE else UNITS)
         self.sql("VACUUM ANALYZE;")
-        log, roles = self.dir / "vendure.log", [["worker"], *(["server", port] for port in self.http_ports)]
-        processes += [self.servers.start(shop + role, log, env=env) for role in roles]
-        await_true("Vendure is ready", lambda: log.read_text().splitlines().count("ready") == len(roles), self.servers,
-                   VENDURE_TIMEOUT_S)
         return processes
+
+    def open(self, env: dict[str, str], first_units: int) -> list[subprocess.Popen]:
+        """Creates the tables and goods. Returns the worker and the servers when they are ready."""
+        raise NotImplementedError
 
     def buy(self, seconds: int) -> subprocess.Popen:
         requests = "fewest" if self.args.fewest else "usual"
-        command = ["node", HERE / "vendure/buyers.mjs", self.goods, requests, self.connections, seconds, *self.http_ports]
+        command = ["node", HERE / "buyers.mjs", self.name, self.goods, requests, self.connections, seconds,
+                   *self.http_ports]
         return self.servers.start(command, self.dir / "buyers.log")
 
     def results(self, generator: subprocess.Popen) -> tuple[list[dict], int]:
         """Waits for the last buyer. Returns the paid checkouts, which must be stored, and the number of errors."""
         log = self.dir / "buyers.log"
         with contextlib.suppress(subprocess.TimeoutExpired):
-            generator.wait(VENDURE_TIMEOUT_S)
+            generator.wait(SHOP_TIMEOUT_S)
         if generator.returncode != 0:
             raise Failed(f"buyers.mjs has not finished:\n{tail(log)}")
         guests = [json.loads(line) for line in log.read_text().splitlines() if line.startswith("{")]
         paid = [guest for guest in guests if guest["result"] == "paid"]
         errors = [guest["result"] for guest in guests if guest["result"] not in ("paid", "refused")]
         if errors:
-            say(f"Vendure: the first of {len(errors)} errors: {errors[0]}")
-        stored = int(self.sql("""SELECT count(*) FROM "order" WHERE state = 'PaymentSettled';"""))
+            say(f"{self.name}: the first of {len(errors)} errors: {errors[0]}")
+        stored = int(self.sql(self.paid_orders))
         if not 0 < len(paid) <= stored <= len(paid) + len(errors):
-            raise Failed(f"Vendure holds {stored} paid orders; {len(paid)} were counted")
+            raise Failed(f"{self.name} holds {stored} paid orders; {len(paid)} were counted")
         return paid, len(errors)
 
     def measure(self) -> dict:
@@ -523,9 +533,9 @@ class Vendure(Postgres):
             return {"sold": len(paid), "errors": errors}
         generator = self.buy(args.warmup + args.seconds + 1)
         time.sleep(args.warmup)
-        begun, server, load = time.time(), cpu_us(pids), own_cpu_us(generator.pid)
+        begun, server, load = time.time(), each_cpu_us(pids), own_cpu_us(generator.pid)
         time.sleep(args.seconds)
-        ended, server, load = time.time(), cpu_us(pids) - server, own_cpu_us(generator.pid) - load
+        ended, server, load = time.time(), each_cpu_us(pids, server), own_cpu_us(generator.pid) - load
         paid, errors = self.results(generator)
         # Checkouts take seconds and end in waves, so each counts with its share of time within the measurement.
         spans = [(guest["begun"], guest["ended"]) for guest in paid if guest["ended"] > begun and guest["begun"] < ended]
@@ -533,6 +543,46 @@ class Vendure(Postgres):
         took = sorted((end - start) * 1_000 for start, end in spans) or [0]
         figures = self.figures(count, ended - begun, quantile(took, 0.5), quantile(took, 0.99), server, load)
         return {**figures, "errors": errors}
+
+
+class Vendure(Shop):
+    name = "vendure"
+    paid_orders = """SELECT count(*) FROM "order" WHERE state = 'PaymentSettled';"""
+
+    def open(self, env: dict[str, str], first_units: int) -> list[subprocess.Popen]:
+        env = dict(env, VENDURE_DISABLE_TELEMETRY="true", NODE_PATH=str(TOOLS / "vendure/node_modules"))
+        shop = ["node", HERE / "vendure/shop.cjs"]
+        call([*shop, "fill", first_units, self.goods], SHOP_TIMEOUT_S, "filling Vendure", env=env)
+        log, roles = self.dir / "vendure.log", [["worker"], *(["server", port] for port in self.http_ports)]
+        processes = [self.servers.start(shop + role, log, env=env) for role in roles]
+        await_true("Vendure is ready", lambda: log.read_text().splitlines().count("ready") == len(roles), self.servers,
+                   SHOP_TIMEOUT_S)
+        return processes
+
+
+class Medusa(Shop):
+    name = "medusa"
+    paid_orders = """SELECT count(*) FROM "order" WHERE deleted_at IS NULL;"""
+
+    def open(self, env: dict[str, str], first_units: int) -> list[subprocess.Popen]:
+        # Medusa finds its modules from the folder of its project, and writes into it.
+        project = shutil.copytree(HERE / "medusa", self.dir / "medusa")
+        (project / "node_modules").symlink_to(TOOLS / "medusa/node_modules")
+        env = dict(env, MEDUSA_DISABLE_TELEMETRY="true", XDG_CONFIG_HOME=str(project), LOG_LEVEL="info")
+        medusa = ["node", project / "node_modules/@medusajs/cli/cli.js"]
+        for words in (["db:migrate"], ["exec", "fill.js", first_units, self.goods]):
+            call([*medusa, *words], SHOP_TIMEOUT_S, f"medusa {words[0]}", env=env, cwd=project)
+
+        log = self.dir / "medusa.log"
+        worker_port = next(port for port in free_ports(len(self.http_ports) + 1) if port not in self.http_ports)
+        processes = []
+        for port in [worker_port, *self.http_ports]:
+            env["MEDUSA_WORKER_MODE"] = "worker" if port == worker_port else "server"
+            command = [*medusa, "start", "--host", "127.0.0.1", "--port", port]
+            processes.append(self.servers.start(command, log, env=env, cwd=project))
+        await_true("Medusa is ready", lambda: log.read_text().count("Server is ready") == len(processes), self.servers,
+                   SHOP_TIMEOUT_S)
+        return processes
 
 
 class Agora(Cell):
@@ -583,6 +633,7 @@ class Agora(Cell):
             "p50_ms": found["p50_ms"],
             "p99_ms": found["p99_ms"],
             "server_cpu_us_per_order": found["cpu_us_per_order"],
+            "primary_cpu_us_per_order": max(node["cpu_us"] for node in found["nodes"]),
             "generator_cpu_us_per_order": found.get("generator_cpu_us_per_order"),
             "errors": found.get("errors"),
         }
@@ -591,8 +642,8 @@ class Agora(Cell):
 def cell_of(system, *cell):
     if system in (AGORA, BASELINE):
         return Agora(*cell, program=cell[0].baseline if system == BASELINE else None)
-    if system == VENDURE:
-        return Vendure(*cell)
+    if system in SHOPS:
+        return (Vendure if system == Vendure.name else Medusa)(*cell)
     if system.startswith("postgres"):
         return Postgres(*cell, standby=system.endswith("+standby"))
     return Redis(*cell, replica=system.endswith("+replica"))
@@ -628,23 +679,24 @@ def install(args):
                 "redis": call(["redis-server", "--version"], 30, "redis-server --version").split(" sha=")[0]}
     if "v=7." not in versions["redis"]:
         raise Failed(f"Redis 7 is wanted, this is {versions['redis']}")
-    if VENDURE in args.peers:
-        versions |= install_vendure(args)
+    for shop in SHOPS.keys() & args.peers:
+        versions |= install_shop(shop, args)
     return versions
 
 
-def install_vendure(args: argparse.Namespace) -> dict[str, str]:
-    wanted, installed = (HERE / "vendure/package.json").read_text(), VENDURE_HOME / "installed.json"
+def install_shop(name: str, args: argparse.Namespace) -> dict[str, str]:
+    home = TOOLS / name
+    wanted, installed = (HERE / name / "package.json").read_text(), home / "installed.json"
     if not installed.exists() or installed.read_text() != wanted:
         if args.no_install:
-            raise Failed("not installed: Vendure (run without --no-install)")
-        say(f"installing Vendure into {VENDURE_HOME} …")
-        VENDURE_HOME.mkdir(parents=True, exist_ok=True)
-        (VENDURE_HOME / "package.json").write_text(wanted)
-        call(["npm", "install", "--prefix", VENDURE_HOME, "--ignore-scripts", "--no-audit", "--no-fund"],
+            raise Failed(f"not installed: {name} (run without --no-install)")
+        say(f"installing {name} into {home} …")
+        home.mkdir(parents=True, exist_ok=True)
+        (home / "package.json").write_text(wanted)
+        call(["npm", "install", "--prefix", home, "--ignore-scripts", "--no-audit", "--no-fund"],
              INSTALL_TIMEOUT_S, "npm install")
         installed.write_text(wanted)
-    return {VENDURE: json.loads(wanted)["dependencies"]["@vendure/core"],
+    return {name: json.loads(wanted)["dependencies"][SHOPS[name]],
             "node": call(["node", "--version"], 30, "node --version").strip()}
 
 
@@ -738,7 +790,8 @@ def rows(results):
             if ours and system != AGORA and all(figures["is_sound"] for figures in ours + rounds):
                 ratios = [mine["orders_per_second"] / theirs["orders_per_second"] for mine, theirs in zip(ours, rounds)]
                 costs = [mine[cost] / theirs[cost] for mine, theirs in zip(ours, rounds)]
-            keys = ["orders_per_second", "p50_ms", "p99_ms", "server_cpu_us_per_order", "generator_cpu_us_per_order"]
+            keys = ["orders_per_second", "p50_ms", "p99_ms", "server_cpu_us_per_order", "primary_cpu_us_per_order",
+                    "generator_cpu_us_per_order"]
             rates = [figures["orders_per_second"] for figures in rounds]
             yield {
                 "distribution": result["distribution"],
@@ -755,13 +808,13 @@ def rows(results):
 
 def print_table(table):
     heads = ["distribution", "connections", "system", "orders/s", "(min – max)", "p50 ms", "p99 ms", "server µs/order",
-             "generator µs/order", "Agora/peer", "its CPU/peer", "errors"]
+             "primary µs/order", "generator µs/order", "Agora/peer", "its CPU/peer", "errors"]
     shown = lambda value, form: "–" if value is None else format(value, form)
     lines = [[row["distribution"], str(row["connections"]), row["system"], shown(row["orders_per_second"], ",.1f"),
               f"{row['orders_per_second_min']:,.0f} – {row['orders_per_second_max']:,.0f}", shown(row["p50_ms"], ".2f"),
               shown(row["p99_ms"], ".2f"), shown(row["server_cpu_us_per_order"], ".1f"),
-              shown(row["generator_cpu_us_per_order"], ".1f"), shown(row["agora_to_peer"], ".2f"),
-              shown(row["agora_cpu_to_peer"], ".3f"), str(row["errors"])] for row in table]
+              shown(row["primary_cpu_us_per_order"], ".1f"), shown(row["generator_cpu_us_per_order"], ".1f"),
+              shown(row["agora_to_peer"], ".2f"), shown(row["agora_cpu_to_peer"], ".3f"), str(row["errors"])] for row in table]
     widths = [max(len(line[at]) for line in [heads, *lines]) for at in range(len(heads))]
     for number, line in enumerate([heads, *lines]):
         padded = enumerate(zip(line, widths))
@@ -812,7 +865,7 @@ def arguments():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--checkout", action="store_true",
                         help="measure whole checkouts, then 60 buyers for 20 units; changes the defaults to "
-                             "--peers vendure --connections 32 --seconds 30 --warmup 20")
+                             "--peers vendure,medusa --connections 32 --seconds 30 --warmup 20")
     parser.add_argument("--fewest", action="store_true",
                         help="with --checkout, send the fewest requests that each system allows; --baseline keeps its seven")
     parser.add_argument("--baseline", type=Path, metavar="PROGRAM", help="also measure this earlier agora, like a peer")
@@ -823,7 +876,7 @@ def arguments():
     parser.add_argument("--seconds", type=bounded(1, 600), default=10, help="measured time of a cell [10]")
     parser.add_argument("--warmup", type=bounded(0, 60), default=2, help="time before it; Agora's plain orders have their own [2]")
     parser.add_argument("--rounds", type=bounded(1, 20), default=3, help="measurements of each cell [3]")
-    parser.add_argument("--peers", type=some_of([*PEERS, VENDURE]), default=PEERS, metavar="P,…",
+    parser.add_argument("--peers", type=some_of([*PEERS, *SHOPS]), default=PEERS, metavar="P,…",
                         help=f"which peers, or none [{','.join(PEERS)}]")
     parser.add_argument("--peers-only", action="store_true", help="leave Agora out")
     parser.add_argument("--agora", type=Path, default=ROOT / "target/release/agora",
@@ -834,10 +887,10 @@ def arguments():
     parser.add_argument("--minutes", type=bounded(1, 600), help="give up after so long [twice what is expected, and five]")
     parser.add_argument("--no-install", action="store_true", help="fail if a package is missing")
     if parser.parse_args().checkout:
-        parser.set_defaults(peers=[VENDURE], connections=[32], seconds=30, warmup=20, distributions=[CHECKOUT, SCARCE])
+        parser.set_defaults(peers=list(SHOPS), connections=[32], seconds=30, warmup=20, distributions=[CHECKOUT, SCARCE])
     args = parser.parse_args()
-    if any((peer == VENDURE) != args.checkout for peer in args.peers):
-        parser.error("vendure needs --checkout, and is its only peer")
+    if any((peer in SHOPS) != args.checkout for peer in args.peers):
+        parser.error("vendure and medusa need --checkout, and are its only peers")
     if args.fewest and not args.checkout:
         parser.error("--fewest needs --checkout")
     if args.checkout and CHECKOUT not in args.distributions:
@@ -865,7 +918,7 @@ def main():
         versions = install(args)
         build(args)
         cells = len(args.systems) * args.rounds * len(args.connections) * len(args.distributions)
-        expected_s = cells * (args.seconds + args.warmup + CELL_OVERHEAD_S * (3 if args.checkout else 1))
+        expected_s = cells * (args.seconds + args.warmup + CELL_OVERHEAD_S * (8 if args.checkout else 1))
         say(f"{cells} measurements, about {expected_s // 60 + 1} minutes")
         signal.alarm(60 * args.minutes if args.minutes else 2 * expected_s + 300)
         base = Path(tempfile.mkdtemp(prefix="peers-", dir=args.dir.resolve()))
