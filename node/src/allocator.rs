@@ -37,6 +37,8 @@ fn is_aligned_anyway(align: usize, bytes: usize) -> bool {
 // SAFETY: both paths return mimalloc's blocks with the requested alignment, and it frees and resizes either kind.
 unsafe impl GlobalAlloc for NodeAllocator {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
+        #[cfg(test)]
+        counting::add();
         if is_aligned_anyway(layout.align(), layout.size()) {
             unsafe { libmimalloc_sys::mi_malloc(layout.size()).cast() }
         } else {
@@ -45,10 +47,14 @@ unsafe impl GlobalAlloc for NodeAllocator {
     }
 
     unsafe fn alloc_zeroed(&self, layout: Layout) -> *mut u8 {
+        #[cfg(test)]
+        counting::add();
         unsafe { MiMalloc.alloc_zeroed(layout) }
     }
 
     unsafe fn realloc(&self, block: *mut u8, layout: Layout, bytes: usize) -> *mut u8 {
+        #[cfg(test)]
+        counting::add();
         unsafe { MiMalloc.realloc(block, layout, bytes) }
     }
 
@@ -118,6 +124,31 @@ pub fn may_use_huge_pages() -> bool {
 fn keep_freed_memory(delay_ms: c_long) {
     // SAFETY: stores one aligned number in a static table. Other threads work with either value.
     unsafe { libmimalloc_sys::mi_option_set(PURGE_DELAY, delay_ms) }
+}
+
+#[cfg(test)]
+pub mod counting {
+    use std::cell::Cell;
+
+    thread_local! {
+        static ALLOCATIONS: Cell<u64> = const { Cell::new(0) };
+    }
+
+    pub(super) fn add() {
+        ALLOCATIONS.set(allocations() + 1);
+    }
+
+    /// Returns the number of blocks that this thread has allocated or resized.
+    pub fn allocations() -> u64 {
+        ALLOCATIONS.get()
+    }
+
+    pub fn uncounted<T>(work: impl FnOnce() -> T) -> T {
+        let before = allocations();
+        let result = work();
+        ALLOCATIONS.set(before);
+        result
+    }
 }
 
 #[cfg(test)]

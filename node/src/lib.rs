@@ -10,6 +10,8 @@ mod allocator;
 mod bench;
 mod cli;
 mod config;
+#[cfg(test)]
+mod cost;
 mod demo;
 mod diagnosis;
 mod examples;
