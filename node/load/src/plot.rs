@@ -1,4 +1,5 @@
-//! Plots of one run: the latency distribution, and throughput and latency over time.
+//! Plots of one run: the latency distribution, and throughput and latency over time. A run with periods
+//! also gets memory and disk.
 //!
 //! The output is a single SVG without external resources, which follows the light or dark theme of
 //! the reader, or an HTML page with the same plot and the figures.
@@ -8,16 +9,20 @@ use std::{fmt::Write, fs, path::Path};
 use agora_client::table;
 use anyhow::{Context, ensure};
 
-use crate::{recorder::Point, report::Report};
+use crate::{
+    recorder::Point,
+    report::{PeriodFigures, Report},
+};
 
 const WIDTH: f64 = 880.0;
-const HEIGHT: f64 = 860.0;
 /// Charts reach from `LEFT` to `RIGHT`.
 const LEFT: f64 = 70.0;
 const RIGHT: f64 = 850.0;
 const CHART_HEIGHT: f64 = 190.0;
-/// Upper edges of the three charts.
-const TOPS: [f64; 3] = [110.0, 370.0, 630.0];
+/// Upper edges of the charts.
+const TOPS: [f64; 5] = [110.0, 370.0, 630.0, 890.0, 1150.0];
+/// Space below the last chart.
+const MARGIN: f64 = 40.0;
 /// Approximate number of horizontal lines in a chart.
 const GRID_LINES: f64 = 4.0;
 
@@ -25,7 +30,7 @@ const STYLE: &str = "\
 svg{--ink:#1c2024;--soft:#60646c;--grid:#e3e5e8;--ground:#fff;--one:#0b68cb;--two:#c2410c;background:var(--ground);\
 font:13px system-ui,sans-serif}\
 @media(prefers-color-scheme:dark){svg{--ink:#edeef0;--soft:#a0a4ab;--grid:#33373d;--ground:#16181b;--one:#6cb2ff;--two:#ff9a5c}}\
-text{fill:var(--ink)}.soft{fill:var(--soft)}.grid{stroke:var(--grid);stroke-width:1}.head{font-size:17px;font-weight:600}\
+text{fill:var(--ink)}.soft{fill:var(--soft)}.grid{stroke:var(--grid);stroke-width:1}.head{font-weight:600}\
 .name{font-weight:600}.one{stroke:var(--one)}.two{stroke:var(--two)}.line{fill:none;stroke-width:2;stroke-linejoin:round}\
 .t1{fill:var(--one);font-weight:600}.t2{fill:var(--two);font-weight:600}";
 
@@ -134,12 +139,15 @@ impl Chart {
         }
     }
 
-    /// Writes the values of a time axis in seconds.
-    fn seconds(&self, out: &mut String) {
-        let step = step(self.x_max * GRID_LINES / 8.0);
+    /// Writes the values of a time axis, in the largest unit of which it has five.
+    fn times(&self, out: &mut String) {
+        let mut units = [("d", 86_400.0), ("h", 3_600.0), ("min", 60.0)].into_iter();
+        let (unit, unit_s) = units.find(|(_, unit_s)| self.x_max >= 5.0 * unit_s).unwrap_or(("s", 1.0));
+        let end = self.x_max / unit_s;
+        let step = step(end * GRID_LINES / 8.0);
         let mut at = 0.0;
-        while at <= self.x_max + step / 1e3 {
-            self.below(out, at, &format!("{} s", tick(at, step)));
+        while at <= end + step / 1e3 {
+            self.below(out, at * unit_s, &format!("{} {unit}", tick(at, step)));
             at += step;
         }
     }
@@ -147,10 +155,11 @@ impl Chart {
 
 /// Returns the plot as an SVG.
 pub fn svg(report: &Report) -> String {
+    let height = TOPS[if report.periods.is_empty() { 2 } else { 4 }] + CHART_HEIGHT + MARGIN;
     let mut out = String::new();
     let _ = write!(
         out,
-        "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {WIDTH} {HEIGHT}\" width=\"{WIDTH}\" height=\"{HEIGHT}\" \
+        "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {WIDTH} {height}\" width=\"{WIDTH}\" height=\"{height}\" \
          role=\"img\"><title>{}</title><style>{STYLE}</style>",
         escape(&report.title)
     );
@@ -166,14 +175,19 @@ pub fn svg(report: &Report) -> String {
         ms(latency.max_ms),
         report.errors
     );
+    // A letter is about 0.6 times as wide as it is high.
+    let title_px = ((RIGHT - LEFT) / 0.6 / report.title.chars().count() as f64).min(17.0);
     let _ = write!(
         out,
-        "<text class=\"head\" x=\"{LEFT}\" y=\"34\">{}</text><text class=\"soft\" x=\"{LEFT}\" y=\"58\">{}</text>",
+        "<text class=\"head\" font-size=\"{title_px:.1}\" x=\"{LEFT}\" y=\"34\">{}</text><text class=\"soft\" x=\"{LEFT}\" y=\"58\">{}</text>",
         escape(&report.title),
         escape(&line)
     );
     distribution(&mut out, report);
     over_time(&mut out, report);
+    let memory = |period: &PeriodFigures| period.memory_bytes.map(|bytes| bytes as f64);
+    sizes(&mut out, TOPS[3], "memory of the largest node, MiB", report, memory);
+    sizes(&mut out, TOPS[4], "rows on the disk of a node, MiB", report, |period| period.row_disk_bytes);
     out.push_str("</svg>\n");
     out
 }
@@ -207,11 +221,11 @@ fn over_time(out: &mut String, report: &Report) {
     let highest = |of: &dyn Fn(&Point) -> f64| points.iter().map(of).fold(0.0, f64::max);
     let name = format!("{}s per second", report.unit);
     let chart = Chart::new(out, TOPS[1], &name, x_max, highest(&|point| point.per_second));
-    chart.seconds(out);
+    chart.times(out);
     chart.line(out, "one", points.iter().map(|point| (point.at_s, Some(point.per_second))));
     let y_max = highest(&|point| point.p99_ms.unwrap_or(0.0));
     let chart = Chart::new(out, TOPS[2], "latency over time, ms", x_max, y_max);
-    chart.seconds(out);
+    chart.times(out);
     chart.line(out, "two", points.iter().map(|point| (point.at_s, point.p99_ms)));
     chart.line(out, "one", points.iter().map(|point| (point.at_s, point.p50_ms)));
     let y = TOPS[2] - 14.0;
@@ -221,6 +235,16 @@ fn over_time(out: &mut String, report: &Report) {
          <text class=\"t1\" text-anchor=\"end\" x=\"{RIGHT}\" y=\"{y:.1}\">p50</text>",
         RIGHT - 36.0
     );
+}
+
+/// Draws a number of bytes for each period.
+fn sizes(out: &mut String, top: f64, name: &str, report: &Report, bytes: fn(&PeriodFigures) -> Option<f64>) {
+    let Some(last) = report.periods.last() else { return };
+    let mebibytes = |period: &PeriodFigures| bytes(period).map(|bytes| bytes / f64::from(1 << 20));
+    let y_max = report.periods.iter().filter_map(mebibytes).fold(0.0, f64::max);
+    let chart = Chart::new(out, top, name, last.until_s, y_max);
+    chart.times(out);
+    chart.line(out, "one", report.periods.iter().map(|period| (period.until_s, mebibytes(period))));
 }
 
 /// Returns an HTML page with the plot and the printed figures.
