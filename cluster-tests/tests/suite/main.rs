@@ -29,6 +29,7 @@ mod races;
 mod released_data;
 mod restart;
 mod snapshot_memory;
+mod soak;
 mod standby;
 mod upgrade;
 mod webhooks;

@@ -17,6 +17,8 @@ pub enum Scenario {
     Storefront(StorefrontArgs),
     /// Lets guests browse, search and buy.
     Shop(GuestArgs),
+    /// Lets guests buy beside the work of staff, and faults.
+    Soak(SoakArgs),
     /// Reports open payments as paid, each several times.
     Callbacks(CallbacksArgs),
     /// Places orders.
@@ -52,6 +54,7 @@ impl Scenario {
             Scenario::Checkout(args) => &args.guests.load,
             Scenario::Storefront(args) => &args.guests.load,
             Scenario::Shop(args) => &args.load,
+            Scenario::Soak(args) => &args.guests.load,
             Scenario::Callbacks(args) => &args.load,
             Scenario::Orders(args) => &args.load,
             Scenario::Pay(args) | Scenario::Payments(args) | Scenario::Reports(args) => &args.load,
@@ -210,7 +213,7 @@ pub struct Goods {
     pub stock: Option<u64>,
 }
 
-/// `agora bench shop`, and a part of `checkout` and `storefront`.
+/// `agora bench shop`, and a part of `checkout`, `storefront` and `soak`.
 #[derive(Clone, Debug, Args)]
 #[command(after_help = EMPTY_SHOP_HELP)]
 pub struct GuestArgs {
@@ -261,6 +264,20 @@ pub struct StorefrontArgs {
     /// Send the requests of the storefront of this release
     #[arg(long, value_enum, default_value_t = BrowserSequence::Current)]
     pub sequence: BrowserSequence,
+    /// The shop and the load.
+    #[command(flatten)]
+    pub guests: GuestArgs,
+}
+
+/// `agora bench soak`.
+#[derive(Clone, Debug, Args)]
+#[command(mut_arg("seconds", |seconds| seconds.default_value("7200")))]
+#[command(mut_arg("rate", |rate| rate.default_value("100")))]
+#[command(mut_arg("connections", |connections| connections.default_value("256")))]
+pub struct SoakArgs {
+    /// Time from the end of one fault to the next, in seconds
+    #[arg(long, value_name = "S", default_value_t = 180, value_parser = clap::value_parser!(u64).range(1..))]
+    pub fault_every: u64,
     /// The shop and the load.
     #[command(flatten)]
     pub guests: GuestArgs,

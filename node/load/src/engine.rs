@@ -42,6 +42,8 @@ use crate::{
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(30);
 /// Pause after an error, so that a stopped node does not receive thousands of requests per second.
 const ERROR_PAUSE: Duration = Duration::from_millis(20);
+/// Time after which an unused connection is replaced, because the node may have closed it.
+const IDLE_MAX: Duration = Duration::from_secs(30);
 /// Minimum sleep of the pacer. Sessions that fall due meanwhile are released together, but their
 /// latency counts from their own due time.
 const PACE_SLEEP_MIN: Duration = Duration::from_micros(100);
@@ -188,6 +190,8 @@ pub struct Shared {
     /// Time after which a session that is due but could not begin is skipped.
     patience: Cell<Option<Duration>>,
     left_out: Cell<u64>,
+    /// Number of calls of [`Shared::reconnect`].
+    reconnections: Cell<u64>,
     /// Number of connections that have not finished.
     live: Cell<usize>,
     /// Due time of the session in progress on each connection.
@@ -214,6 +218,7 @@ impl Shared {
             stopped: Cell::new(false),
             patience: Cell::new(None),
             left_out: Cell::new(0),
+            reconnections: Cell::new(0),
             live: Cell::new(0),
             in_progress: RefCell::default(),
             recorder: RefCell::new(recorder),
@@ -259,6 +264,17 @@ impl Shared {
         due == 0 && self.in_progress.borrow().iter().all(Option::is_none)
     }
 
+    /// Returns whether no session waits for a connection, and all that were due before `time` have ended.
+    pub fn has_caught_up_with(&self, time: Instant) -> bool {
+        let due = self.schedule.as_ref().map_or(0, |schedule| schedule.due.available_permits());
+        due == 0 && self.in_progress.borrow().iter().flatten().all(|due| *due >= time)
+    }
+
+    /// Lets every connection begin its next session anew, at its first node.
+    pub fn reconnect(&self) {
+        self.reconnections.update(|count| count + 1);
+    }
+
     /// Lets every connection finish after the response for which it waits.
     pub fn stop(&self) {
         self.stopped.set(true);
@@ -280,6 +296,11 @@ impl Shared {
     /// Passes the recorded figures to `look`.
     pub fn look<T>(&self, look: impl FnOnce(&Recorder) -> T) -> T {
         look(&self.recorder.borrow())
+    }
+
+    /// Records what happens outside the connections.
+    pub fn record(&self, change: impl FnOnce(&mut Recorder)) {
+        change(&mut self.recorder.borrow_mut());
     }
 
     /// Returns the latency of the sessions since the last call.
@@ -388,8 +409,16 @@ struct Line<D: Dial> {
 
 impl<D: Dial> Line<D> {
     async fn run(&mut self) {
+        let mut reconnections = 0;
         while !self.shared.stopped.get() {
+            let idle_since = Instant::now();
             let Some(session) = self.shared.begin().await else { return };
+            if reconnections != self.shared.reconnections.get() || idle_since.elapsed() > IDLE_MAX {
+                reconnections = self.shared.reconnections.get();
+                self.open = None;
+                self.at = self.number % self.dial.nodes();
+            }
+
             self.shared.in_progress.borrow_mut()[self.number] = Some(session.due);
             let ended = self.session(session).await;
             self.shared.in_progress.borrow_mut()[self.number] = None;
@@ -492,7 +521,7 @@ mod tests {
     }
 
     fn lines(connections: usize, times: u64) -> Vec<(Box<dyn Script>, Request)> {
-        let endpoints = ["127.0.0.1:1".parse().unwrap()];
+        let endpoints = ["127.0.0.1:1".parse().unwrap(), "127.0.0.1:2".parse().unwrap()];
         let line = |number| (Box::new(Again(times)) as Box<dyn Script>, Request::new(&endpoints, "k", "r", number));
         (0..connections).map(line).collect()
     }
@@ -627,6 +656,54 @@ mod tests {
             assert!(shared.is_done());
             assert_eq!(shared.look(|recorder| recorder.in_time), Count { done: 10, refused: 0, errors: 0 });
         }
+    }
+
+    /// Two nodes that record each connection. The first refuses its first one.
+    struct Dialled(Rc<RefCell<Vec<usize>>>);
+
+    impl Dial for Dialled {
+        type Stream = DuplexStream;
+
+        fn nodes(&self) -> usize {
+            2
+        }
+
+        fn name(&self, node: usize) -> String {
+            node.to_string()
+        }
+
+        async fn dial(&self, node: usize) -> Result<DuplexStream, String> {
+            self.0.borrow_mut().push(node);
+            if self.0.borrow().len() == 1 {
+                return Err("down".to_owned());
+            }
+            Stalls { from: Instant::now(), length: Duration::ZERO }.dial(node).await
+        }
+    }
+
+    /// nats-io/nats-server#1556: a restarted node got no clients. spray/spray#1000: a request used a closed connection.
+    #[tokio::test(start_paused = true)]
+    async fn a_connection_is_replaced_after_a_fault_and_after_a_long_pause() {
+        let schedule = Schedule::new(Instant::now(), 1.0);
+        let shared = Shared::new(Recorder::new(&["get"], 60), Some(schedule.clone()));
+        let dialled = Rc::new(RefCell::new(Vec::new()));
+        let after_a_session = async || {
+            schedule.due.add_permits(1);
+            sleep(Duration::from_secs(1)).await;
+            dialled.borrow().clone()
+        };
+
+        let run = async {
+            start(&shared, Dialled(Rc::clone(&dialled)), lines(1, u64::MAX));
+            assert_eq!(after_a_session().await, [0]);
+            assert_eq!(after_a_session().await, [0, 1]);
+            assert_eq!(after_a_session().await, [0, 1]);
+            shared.reconnect();
+            assert_eq!(after_a_session().await, [0, 1, 0]);
+            sleep(IDLE_MAX).await;
+            assert_eq!(after_a_session().await, [0, 1, 0, 0]);
+        };
+        LocalSet::new().run_until(run).await;
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! The environment of a scenario: the cluster, clients, goods and customers.
 
-use std::time::Duration;
+use std::{cell::RefCell, rc::Rc, time::Duration};
 
 use agora_client::{Client, http_port::HttpPort};
 use anyhow::{Context, ensure};
@@ -14,6 +14,7 @@ use crate::{
     goods::{self, MADE_MAX, Setup},
     ids::Ids,
     nodes::Reading,
+    outage::OutageSender,
     scenario::basket::Basket,
 };
 
@@ -57,6 +58,10 @@ pub struct Ground {
     pub cluster: Cluster,
     /// Output for progress and figures.
     pub console: Console,
+    /// The process ids of the cluster, as they are after the faults so far.
+    pub pids: Rc<RefCell<Vec<u32>>>,
+    /// Only a soak has it.
+    pub outages: Option<OutageSender>,
     wallets: bool,
     /// Prefix of all codes and idempotency keys, new for every run.
     pub run: String,
@@ -71,7 +76,8 @@ impl Ground {
             getrandom::u64().map_err(|error| anyhow::anyhow!("the operating system returned no random bytes: {error}"))
         };
         let (seed, run) = (random()?, format!("b{:08x}", random()? as u32));
-        Ok(Ground { load: load.clone(), cluster, console, wallets: false, run, seed })
+        let pids = Rc::new(RefCell::new(cluster.pids.clone()));
+        Ok(Ground { load: load.clone(), cluster, console, pids, outages: None, wallets: false, run, seed })
     }
 
     /// Returns a copy in which customers have money in their wallets, or not.
@@ -88,6 +94,10 @@ impl Ground {
     /// Returns a client with the key of cluster administration.
     pub fn admin(&self, timeout: Duration) -> anyhow::Result<Client> {
         Client::new(self.cluster.endpoints.clone(), self.cluster.admin_key.as_deref(), timeout)
+    }
+
+    pub fn is_cut_short(&self) -> bool {
+        self.outages.as_ref().is_some_and(OutageSender::is_closed)
     }
 
     pub fn require_empty_shop(&self) -> anyhow::Result<()> {
@@ -149,7 +159,8 @@ impl Ground {
     pub async fn read(&self) -> Reading {
         let cluster = &self.cluster;
         let key = cluster.admin_key.as_deref().unwrap_or(&cluster.shop_key);
-        Reading::take(&cluster.endpoints, key, &cluster.pids).await
+        let pids = self.pids.borrow().clone();
+        Reading::take(&cluster.endpoints, key, &pids).await
     }
 
     /// Returns the addresses of the nodes to which connections go.

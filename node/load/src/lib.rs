@@ -28,6 +28,7 @@ mod ground;
 mod histogram;
 mod ids;
 mod nodes;
+pub mod outage;
 mod periods;
 mod plot;
 mod recorder;

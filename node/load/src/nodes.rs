@@ -121,6 +121,7 @@ impl Page {
 /// Resources and metrics of one node at one moment.
 #[derive(Clone, Debug, Default)]
 struct Node {
+    pid: Option<u32>,
     cpu_us: Option<u64>,
     disk_bytes: Option<u64>,
     memory_bytes: Option<u64>,
@@ -143,6 +144,7 @@ impl Reading {
         for (at, endpoint) in endpoints.iter().enumerate() {
             let pid = pids.get(at).copied();
             nodes.push(Node {
+                pid,
                 cpu_us: None,
                 disk_bytes: pid.and_then(telemetry::disk_bytes),
                 memory_bytes: pid.and_then(telemetry::memory_bytes),
@@ -212,7 +214,11 @@ impl Used {
     /// Returns the difference between two readings.
     pub fn between(before: &Reading, after: &Reading) -> Used {
         let gone = |before: Option<u64>, after: Option<u64>| Some(after?.saturating_sub(before?) as f64);
-        let pairs: Vec<(&Node, &Node)> = before.nodes.iter().zip(&after.nodes).collect();
+        // The counters of a restarted node begin at zero.
+        let unknown = Node::default();
+        let pairs = before.nodes.iter().zip(&after.nodes);
+        let pairs: Vec<(&Node, &Node)> =
+            pairs.map(|(before, after)| (if before.pid == after.pid { before } else { &unknown }, after)).collect();
         let nodes = pairs.iter().map(|(before, after)| NodeUse {
             leads: after.page.as_ref().map(|page| page.leads),
             cpu_us: gone(before.cpu_us, after.cpu_us),
@@ -303,6 +309,7 @@ pub mod tests {
             Page::read(&text)
         };
         let node = |leads| Node {
+            pid: None,
             cpu_us: Some(cpu_us),
             disk_bytes: Some(orders * 5_000),
             memory_bytes: Some(1 << 20),
@@ -325,6 +332,14 @@ pub mod tests {
         assert_eq!(decide.count(), 3_000.0);
         assert!((decide.sum_us() - 300_000.0).abs() < 1.0);
         assert_eq!((decide.quantile_us(0.5), decide.quantile_us(0.99)), (Some(100.0), Some(200.0)));
+    }
+
+    #[test]
+    fn a_restarted_node_makes_the_total_unknown() {
+        let mut after = reading(10, 10);
+        after.nodes[0].pid = Some(7);
+        let used = Used::between(&reading(100, 100), &after);
+        assert_eq!((used.cpu_us(), used.fsyncs(), used.log_bytes), (None, None, None));
     }
 
     #[test]

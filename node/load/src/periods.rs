@@ -38,7 +38,7 @@ impl PeriodLog {
     pub async fn tick(&mut self, shared: &Shared, ground: &Ground) {
         if self.sampled.elapsed() >= SAMPLE_INTERVAL {
             self.sampled = Instant::now();
-            self.memory.extend(ground.cluster.pids.iter().filter_map(|pid| telemetry::memory_bytes(*pid)).max());
+            self.memory.extend(ground.pids.borrow().iter().filter_map(|pid| telemetry::memory_bytes(*pid)).max());
         }
         let end = self.length * (self.figures.len() as u32 + 1);
         if self.started.elapsed() >= end && end.as_secs() < ground.load.seconds {

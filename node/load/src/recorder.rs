@@ -110,6 +110,10 @@ pub struct Recorder {
     calm_after_us: Option<u64>,
     /// Message of the first error.
     pub first_error: Option<String>,
+    /// While this is set, failures and latencies count only in the next two.
+    pub is_faulty: bool,
+    pub fault_errors: u64,
+    pub fault_sessions: Histogram,
     series: Series,
 }
 
@@ -129,6 +133,9 @@ impl Recorder {
             last_refused_us: 0,
             calm_after_us: None,
             first_error: None,
+            is_faulty: false,
+            fault_errors: 0,
+            fault_sessions: Histogram::default(),
             series: Series {
                 interval_us,
                 end_us: interval_us,
@@ -154,6 +161,10 @@ impl Recorder {
     /// Records the response to a request of kind `op`. `now_us` is `None` if it arrived before or
     /// after measuring. `counts` is false if its session was not due while measuring.
     pub fn answer(&mut self, op: usize, count: Count, took_us: u64, now_us: Option<u64>, counts: bool) {
+        if self.is_faulty && count.refused + count.errors > 0 {
+            self.fault_errors += count.refused + count.errors;
+            return;
+        }
         if let Some(now_us) = now_us {
             self.ops[op].answers += 1;
             self.in_time.add(count);
@@ -171,7 +182,7 @@ impl Recorder {
             let op = &mut self.ops[op];
             op.count.add(count);
             self.total.add(count);
-            if count.errors == 0 {
+            if count.errors == 0 && !self.is_faulty {
                 op.latency.record(took_us);
             }
         }
@@ -184,6 +195,9 @@ impl Recorder {
 
     /// Records a session without errors.
     pub fn session(&mut self, took_us: u64, now_us: Option<u64>) {
+        if self.is_faulty {
+            return self.fault_sessions.record(took_us);
+        }
         self.sessions.record(took_us);
         self.period.record(took_us);
         if let Some(now_us) = now_us {
@@ -194,12 +208,19 @@ impl Recorder {
 
     /// Records a request without a response.
     pub fn fail(&mut self, error: &str) {
+        if self.is_faulty {
+            self.fault_errors += 1;
+            return;
+        }
         self.total.errors += 1;
         self.first_error.get_or_insert_with(|| error.to_owned());
     }
 
     /// Keeps an error response for the report, if it is the first error.
     pub fn note(&mut self, status: u16, body: &[u8]) {
+        if self.is_faulty {
+            return;
+        }
         let shown = &body[..body.len().min(SHOWN_BYTES_MAX)];
         self.first_error.get_or_insert_with(|| format!("{status}: {}", String::from_utf8_lossy(shown)));
     }
@@ -259,6 +280,33 @@ mod tests {
             recorder.answer(0, Count::REFUSED, 1, Some(now_us), true);
         }
         assert_eq!(recorder.calm_after_us(9_000_000), Some(1_009_999));
+    }
+
+    /// scylladb/scylla-cluster-tests#6553: work failed because of a fault, and was blamed for it.
+    #[test]
+    fn what_happens_during_a_fault_counts_apart() {
+        let mut recorder = Recorder::new(&["a"], 9);
+        for is_faulty in [true, false] {
+            recorder.is_faulty = is_faulty;
+            recorder.note(503, b"");
+            recorder.fail("no connection");
+            for count in [Count::DONE, Count::REFUSED, Count::ERROR] {
+                recorder.answer(0, count, 1, Some(0), true);
+            }
+            recorder.session(1, Some(0));
+            assert_eq!(recorder.first_error.is_none(), is_faulty);
+        }
+        assert_eq!(recorder.total, Count { done: 2, refused: 1, errors: 2 });
+        assert_eq!((recorder.fault_errors, recorder.fault_sessions.count(), recorder.period.count()), (3, 1, 1));
+    }
+
+    /// PragmaticFlow/NBomber#683: the report of a long run ended after twelve minutes.
+    #[test]
+    fn the_points_cover_a_month() {
+        let seconds = 30 * 86_400;
+        let mut recorder = Recorder::new(&["a"], seconds);
+        recorder.finish(seconds * 1_000_000);
+        assert_eq!(recorder.points().last().map(|point| point.at_s), Some(seconds as f64));
     }
 
     #[test]

@@ -6,6 +6,7 @@ use std::{io::IsTerminal, rc::Rc, time::Duration};
 
 use agora_client::table;
 use anyhow::{Context, bail, ensure};
+use futures_util::future::join;
 use tokio::time::{Instant, sleep, sleep_until};
 
 use crate::{
@@ -15,6 +16,7 @@ use crate::{
     engine::{self, CONNECTIONS_MAX, DRAIN_TIMEOUT, START_MARGIN, Schedule, Shared, TICK, wait},
     ground::{Cluster, Ground},
     nodes::Used,
+    outage::OutageSender,
     periods::{PeriodLog, feed_entries},
     plot,
     recorder::Recorder,
@@ -22,12 +24,15 @@ use crate::{
     request::Request,
     scenario::{
         Prepared, agents, callbacks, flash, guests, live, marketplace, mixed, orders, overload, pages, pay, payments,
-        reads, reports::LiveWatcher, storefront::BenchShop,
+        reads,
+        reports::LiveWatcher,
+        soak::{self, Soak},
+        storefront::BenchShop,
     },
 };
 
 /// Maximum duration of a run, and of its warm-up, in seconds.
-const SECONDS_MAX: u64 = 86_400;
+const SECONDS_MAX: u64 = 90 * 86_400;
 /// Maximum number of sessions per second in an open loop.
 const RATE_MAX: f64 = 1_000_000.0;
 /// Maximum number of periods in a report.
@@ -37,8 +42,15 @@ const PERIODS_MAX: u64 = 1_000;
 const WARMUP_DEFAULT_S: u64 = 2;
 
 /// Runs a scenario against a cluster and shows the figures. Must be called within a `LocalSet`.
-pub async fn run(command: &Scenario, cluster: Cluster, console: Console) -> anyhow::Result<()> {
-    measure(command, &Ground::new(command.load(), cluster, console)?).await
+pub async fn run(
+    command: &Scenario,
+    cluster: Cluster,
+    outages: Option<OutageSender>,
+    console: Console,
+) -> anyhow::Result<()> {
+    let mut ground = Ground::new(command.load(), cluster, console)?;
+    ground.outages = outages;
+    measure(command, &ground).await
 }
 
 /// Returns an error if a value of the load is out of range.
@@ -60,7 +72,13 @@ pub fn check(load: &Load) -> anyhow::Result<()> {
 /// Prepares a scenario, runs it and shows the report.
 async fn measure(command: &Scenario, ground: &Ground) -> anyhow::Result<()> {
     let (mut sale, mut sockets, mut books, mut watcher, mut shop, mut storm) = (None, None, None, None, None, None);
+    let mut soak = None;
     let prepared = match command {
+        Scenario::Soak(args) => {
+            let prepared = keep(soak::prepare(args, ground).await?, &mut soak);
+            shop = soak.as_ref().map(|soak| Rc::clone(&soak.shop));
+            prepared
+        }
         Scenario::Checkout(args) => keep(guests::checkout(args, ground).await?, &mut shop),
         Scenario::Storefront(args) => keep(guests::storefront(args, ground).await?, &mut shop),
         Scenario::Shop(args) => keep(guests::shop(args, ground).await?, &mut shop),
@@ -92,8 +110,9 @@ async fn measure(command: &Scenario, ground: &Ground) -> anyhow::Result<()> {
         seconds: 0.0,
         remarks: Vec::new(),
     };
-    let (shared, seconds, used, periods) = load_up(prepared, shop.as_deref(), ground).await?;
+    let (shared, seconds, used, periods) = load_up(prepared, shop.as_deref(), soak.as_ref(), ground).await?;
     let checked = match (sale, sockets, books, watcher, &shop, storm) {
+        _ if let Some(soak) = &soak => soak.verify(&shared, &periods, ground).await,
         (Some(sale), ..) => sale.verify(ground, &shared).await,
         (_, Some(sockets), ..) => sockets.remarks(ground).await,
         (_, _, Some(books), ..) => books.verify(ground).await,
@@ -108,7 +127,9 @@ async fn measure(command: &Scenario, ground: &Ground) -> anyhow::Result<()> {
     if shop.is_some() {
         guests::complete(&mut report);
     }
-    checked.and(show(&Report { periods, ..report }, &ground.load, ground.console))
+    report.periods = periods;
+    checked.and(show(&report, &ground.load, ground.console))?;
+    soak.map_or(Ok(()), |_| soak::judge(&report))
 }
 
 /// Stores what a scenario checks after its load.
@@ -122,6 +143,7 @@ fn keep<T>((prepared, check): (Prepared, T), place: &mut Option<T>) -> Prepared 
 async fn load_up(
     prepared: Prepared,
     shop: Option<&BenchShop>,
+    soak: Option<&Soak>,
     ground: &Ground,
 ) -> anyhow::Result<(Rc<Shared>, f64, Used, Vec<PeriodFigures>)> {
     let load = &ground.load;
@@ -151,8 +173,13 @@ async fn load_up(
     }
     let started = Instant::now();
     let before = before.unwrap_or_default();
-    let mut periods = load.period.map(|seconds| PeriodLog::new(seconds, started, before.clone()));
-    watch(&shared, ground, prepared.unit, &mut periods).await;
+    let period = load.period.or(soak.map(|_| load.seconds.div_ceil(soak::PERIODS)));
+    let mut periods = period.map(|seconds| PeriodLog::new(seconds, started, before.clone()));
+    let watching = watch(&shared, ground, prepared.unit, &mut periods);
+    match soak {
+        Some(soak) => join(watching, soak.work(&shared, ground)).await.0,
+        None => watching.await,
+    }
     let ended_by_itself = shared.is_done();
     if ends {
         // All requests that were sent count.
@@ -192,7 +219,7 @@ async fn watch(shared: &Shared, ground: &Ground, unit: &str, periods: &mut Optio
     let end = started + Duration::from_secs(load.seconds);
     let is_shown = !console.json && std::io::stderr().is_terminal();
     let (mut shown, mut shown_count) = (started, 0);
-    while Instant::now() < end && !shared.is_done() {
+    while Instant::now() < end && !shared.is_done() && !ground.is_cut_short() {
         sleep_until((Instant::now() + TICK).min(end)).await;
         if let Some(periods) = periods {
             periods.tick(shared, ground).await;

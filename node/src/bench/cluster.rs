@@ -4,15 +4,17 @@ use std::{fs, net::TcpListener, path::Path};
 
 use agora_api::KeyUse;
 use agora_client::http_port::HttpPort;
+use agora_load::outage::{NodeFault, NodeOutage};
 use agora_storage::twin;
-use anyhow::{Context, ensure};
+use anyhow::{Context, anyhow, bail, ensure};
+use rustix::process::{Pid, Signal, kill_process};
 use tempfile::TempDir;
-use tokio::{process::Command, time::timeout};
+use tokio::{process::Command, sync::mpsc, time::timeout};
 
 use crate::{
     config::keys::Setting,
     setup::{
-        fleet::{self, Fleet, NodePlace},
+        fleet::{self, Exited, Fleet, NodePlace},
         init::{self, Plan, Secrets},
     },
     terminal::stderr,
@@ -83,8 +85,53 @@ impl OwnCluster {
     /// Resolves with an error message when a node exits, which none should.
     pub async fn broken(&mut self) -> String {
         let exited = self.fleet.next_exit().await;
+        self.describe(&exited)
+    }
+
+    fn describe(&self, exited: &Exited) -> String {
         let log = self.places.iter().find(|place| place.id == exited.id).map(|place| fleet::tail(&place.log));
         format!("node {} exited ({}){}", exited.id, exited.status, log.unwrap_or_default())
+    }
+
+    /// Causes the outages that are asked for, until a node exits by itself or does not come back.
+    pub async fn supervise(&mut self, mut outages: mpsc::Receiver<NodeOutage>) -> anyhow::Error {
+        loop {
+            let outage = tokio::select! {
+                broken = self.broken() => return anyhow!(broken),
+                Some(outage) = outages.recv() => outage,
+            };
+            match self.interrupt(&outage).await {
+                // The run may have ended meanwhile.
+                Ok(pid) => _ = outage.back.send(pid),
+                Err(error) => return error,
+            }
+        }
+    }
+
+    /// Returns the process id that the node has afterwards.
+    async fn interrupt(&mut self, outage: &NodeOutage) -> anyhow::Result<u32> {
+        let place = self.places[outage.node].clone();
+        let (_, mut pid) = self.fleet.pids().into_iter().find(|(id, _)| *id == place.id).context("a node is gone")?;
+        let process = Pid::from_raw(pid.try_into()?).context("a node has no process id")?;
+        let paused = match outage.fault {
+            NodeFault::Pause => Some(PausedProcess::new(process)?),
+            NodeFault::Kill => {
+                kill_process(process, Signal::KILL)?;
+                let exited = self.fleet.next_exit().await;
+                ensure!(exited.id == place.id, self.describe(&exited));
+                None
+            }
+        };
+        if let Ok(broken) = timeout(outage.length, self.broken()).await {
+            bail!(broken);
+        }
+
+        match paused {
+            Some(paused) => drop(paused),
+            None => pid = self.fleet.start_node(&place)?,
+        }
+        self.fleet.ready(&self.places).await?;
+        Ok(pid)
     }
 
     /// Stops the nodes and deletes their directory.
@@ -93,6 +140,23 @@ impl OwnCluster {
         if let Err(error) = self.dir.close() {
             stderr::say(&format!("agora: cannot remove the temporary directory: {error}"));
         }
+    }
+}
+
+/// The process continues when this is dropped, also if the run is interrupted.
+struct PausedProcess(Pid);
+
+impl PausedProcess {
+    fn new(process: Pid) -> std::io::Result<Self> {
+        kill_process(process, Signal::STOP)?;
+        Ok(Self(process))
+    }
+}
+
+impl Drop for PausedProcess {
+    fn drop(&mut self) {
+        // This fails only if it has exited, which the fleet reports.
+        let _ = kill_process(self.0, Signal::CONT);
     }
 }
 

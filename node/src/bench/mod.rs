@@ -7,12 +7,15 @@ mod cluster;
 pub mod fill;
 pub mod rehearsal;
 
+use std::pin::pin;
+
 use agora_load::{
     Cluster, Console,
-    args::{CheckoutArgs, Scenario, SideWork, StorefrontArgs},
+    args::{CheckoutArgs, Scenario, SideWork, SoakArgs, StorefrontArgs},
     book::Book,
 };
-use anyhow::{bail, ensure};
+use anyhow::{anyhow, bail, ensure};
+use tokio::sync::mpsc;
 
 use self::cluster::OwnCluster;
 pub use self::cluster::free_ports;
@@ -51,7 +54,7 @@ pub async fn run(command: MeasureCommand) -> anyhow::Result<()> {
             .map(|(_, key)| key);
         let cluster = Cluster { endpoints, shop_key, admin_key, pids: Vec::new(), book: None, mock_key: None };
         return tokio::select! {
-            result = agora_load::run(&scenario, cluster, console) => result,
+            result = agora_load::run(&scenario, cluster, None, console) => result,
             _ = signals.stop() => bail!("interrupted"),
         };
     }
@@ -70,13 +73,36 @@ pub async fn run(command: MeasureCommand) -> anyhow::Result<()> {
         book,
         mock_key: Some(own.mock_key),
     };
-    let result = tokio::select! {
-        result = agora_load::run(&scenario, cluster, console) => result,
-        broken = own.broken() => Err(anyhow::anyhow!(broken)),
-        _ = signals.stop() => Err(anyhow::anyhow!("interrupted")),
-    };
+    let result = measure(&scenario, cluster, &mut own, &mut signals, console).await;
     own.stop().await;
     result
+}
+
+async fn measure(
+    scenario: &Scenario,
+    cluster: Cluster,
+    own: &mut OwnCluster,
+    signals: &mut Signals,
+    console: Console,
+) -> anyhow::Result<()> {
+    let is_soak = matches!(scenario, Scenario::Soak(_));
+    let (sender, outages) = mpsc::channel(1);
+    let mut run = pin!(agora_load::run(scenario, cluster, is_soak.then_some(sender), console));
+    let reason = tokio::select! {
+        result = &mut run => return result,
+        broken = own.supervise(outages) => broken,
+        _ = signals.stop() => anyhow!("interrupted"),
+    };
+
+    // The figures of days are worth the wait.
+    if is_soak {
+        stderr::say("agora: ending early with the figures so far; interrupt to skip them");
+        tokio::select! {
+            result = run => result.unwrap_or_else(|error| stderr::say(&format!("agora: {error:#}"))),
+            _ = signals.stop() => {}
+        }
+    }
+    Err(reason)
 }
 
 /// Returns the settings that the nodes of a scenario have, unless `--set` gives others.
@@ -85,6 +111,7 @@ fn settings_for(scenario: &Scenario) -> anyhow::Result<Vec<Setting>> {
     match scenario {
         Scenario::Checkout(CheckoutArgs { guests, .. })
         | Scenario::Storefront(StorefrontArgs { guests, .. })
+        | Scenario::Soak(SoakArgs { guests, .. })
         | Scenario::Shop(guests) => {
             // The benchmark names the address of each guest.
             settings.push(("limits", "proxies", "127.0.0.1".into()));
@@ -92,7 +119,7 @@ fn settings_for(scenario: &Scenario) -> anyhow::Result<Vec<Setting>> {
                 // The benchmark is the mail server.
                 settings.push(("notifications", "private_networks", "allow".into()));
             }
-            if guests.retention.is_some() {
+            if guests.retention.is_some() || matches!(scenario, Scenario::Soak(_)) {
                 settings.extend(init::local_backups()?);
             }
         }

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use agora_load::args::{
     AgentsArgs, CallbacksArgs, CheckoutArgs, FillArgs, FlashArgs, GuestArgs, LiveArgs, MarketplaceArgs, MixedArgs,
-    OrdersArgs, OverloadArgs, PagesArgs, PayArgs, ReadsArgs, Scenario, StorefrontArgs,
+    OrdersArgs, OverloadArgs, PagesArgs, PayArgs, ReadsArgs, Scenario, SoakArgs, StorefrontArgs,
 };
 use clap::{Args, Subcommand};
 
@@ -34,6 +34,9 @@ pub enum MeasureCommand {
     Storefront(Measure<StorefrontArgs>),
     /// Let guests read pages of the storefront, search and fill carts; one in ten checks out
     Shop(Measure<GuestArgs>),
+    /// Let guests buy at a steady rate for hours or weeks, beside refunds, imports, reports, backups and
+    /// a fault every few minutes; fails on an error outside the faults, or if the books differ
+    Soak(Measure<SoakArgs>),
     /// Send signed callbacks for many open payments, each several times, and check that each payment
     /// is credited once
     Callbacks(Measure<CallbacksArgs>),
@@ -76,6 +79,7 @@ impl MeasureCommand {
             MeasureCommand::Checkout(measure) => (Scenario::Checkout(measure.scenario), measure.nodes),
             MeasureCommand::Storefront(measure) => (Scenario::Storefront(measure.scenario), measure.nodes),
             MeasureCommand::Shop(measure) => (Scenario::Shop(measure.scenario), measure.nodes),
+            MeasureCommand::Soak(measure) => (Scenario::Soak(measure.scenario), measure.nodes),
             MeasureCommand::Callbacks(measure) => (Scenario::Callbacks(measure.scenario), measure.nodes),
             MeasureCommand::Orders(measure) => (Scenario::Orders(measure.scenario), measure.nodes),
             MeasureCommand::Pay(measure) => (Scenario::Pay(measure.scenario), measure.nodes),

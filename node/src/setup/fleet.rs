@@ -105,7 +105,9 @@ struct RunningNode {
 
 /// The running child processes.
 pub struct Fleet {
+    program: PathBuf,
     running: Vec<RunningNode>,
+    exit_sender: mpsc::Sender<Exited>,
     exits: mpsc::Receiver<Exited>,
 }
 
@@ -117,12 +119,18 @@ impl Fleet {
 
     /// Starts the nodes with the given `agora` program.
     pub fn start_with(program: &Path, places: &[NodePlace]) -> anyhow::Result<Fleet> {
-        let (sender, exits) = mpsc::channel(places.len().max(1));
-        let mut running = Vec::new();
+        let (exit_sender, exits) = mpsc::channel(places.len().max(1));
+        let mut fleet = Fleet { program: program.to_owned(), running: Vec::new(), exit_sender, exits };
         for place in places {
-            running.push(spawn(program, place, sender.clone())?);
+            fleet.start_node(place)?;
         }
-        Ok(Fleet { running, exits })
+        Ok(fleet)
+    }
+
+    /// Starts a node that is not running, and returns its process id.
+    pub fn start_node(&mut self, place: &NodePlace) -> anyhow::Result<u32> {
+        let node = spawn(&self.program, place, self.exit_sender.clone())?;
+        Ok(self.running.push_mut(node).pid)
     }
 
     /// Returns pairs of node id and process id.

@@ -1,4 +1,4 @@
-//! `agora bench checkout`, `storefront` and `shop`: guests who browse and buy, without the shop's key.
+//! `agora bench checkout`, `storefront`, `shop` and `soak`: guests who browse and buy, without the shop's key.
 //!
 //! Each guest has a new e-mail address. The generator acts as their proxy and names a network address
 //! for each, so the limits per address stay on.
@@ -81,6 +81,15 @@ pub async fn shop(args: &GuestArgs, ground: &Ground) -> anyhow::Result<(Prepared
     await_search(ground).await?;
     let scripts = scripts(&shop, visit, ground).await?;
     Ok((Prepared { unit: "visit", ops: OPS, writes: WRITES, scripts, rate: args.load.rate, ends: false }, shop))
+}
+
+/// Every guest buys, and half of them read pages or search first.
+pub async fn soak(args: &GuestArgs, ground: &Ground) -> anyhow::Result<(Prepared, Rc<BenchShop>)> {
+    let shop = Rc::new(BenchShop::open(args, None, ground).await?);
+    await_search(ground).await?;
+    let plan: GuestPlan = |percentile| ["checkout", "fewest", "search and buy", "browse and buy"][percentile % 4];
+    let scripts = scripts(&shop, plan, ground).await?;
+    Ok((Prepared { unit: "checkout", ops: OPS, writes: WRITES, scripts, rate: args.load.rate, ends: false }, shop))
 }
 
 /// The first search waits for the node's index.
@@ -226,6 +235,7 @@ impl GuestLine {
             "capture" if text(b"\"status\":\"")? != "CAPTURED" => return None,
             "capture" => {
                 self.shop.paid.borrow_mut().add(self.guest.products, 1);
+                self.shop.last_paid.set(Some((values["order"].clone(), self.guest.products)));
                 if let Some(mail) = &self.shop.mail {
                     mail.expect_for(&values["email"]);
                 }
@@ -331,6 +341,7 @@ mod tests {
             scarce_units: None,
             ordered: paid.clone(),
             paid,
+            last_paid: None.into(),
             mail: None,
             missing_frames: 0.into(),
         };

@@ -4,6 +4,7 @@ pub mod agents;
 mod alerts;
 pub mod basket;
 pub mod callbacks;
+mod chores;
 pub mod flash;
 mod guest_mail;
 mod guest_socket;
@@ -20,6 +21,7 @@ pub mod reads;
 pub mod reports;
 mod sequences;
 mod side_work;
+pub mod soak;
 pub mod storefront;
 
 use crate::engine::Script;

@@ -24,7 +24,7 @@ pub const TEAS: [&str; 7] = ["green", "black", "white", "oolong", "jasmine", "ma
 const CATEGORIES: usize = 8;
 const PRODUCTS_MAX: usize = 100_000;
 /// Units of each product, which is the most that a new product can have.
-const UNITS: u64 = 1_000_000;
+pub const UNITS: u64 = 1_000_000;
 
 pub struct BenchShop {
     /// The SKU of each product.
@@ -38,6 +38,8 @@ pub struct BenchShop {
     pub ordered: RefCell<SalesTally>,
     /// Orders whose buyers have read that they are paid.
     pub paid: RefCell<SalesTally>,
+    /// The number and the products of the newest of them, until it is refunded.
+    pub last_paid: Cell<Option<(String, [usize; 2])>>,
     pub mail: Option<Rc<GuestMail>>,
     /// Number of frames for which guests wait, or have waited in vain.
     pub missing_frames: Cell<u64>,
@@ -122,6 +124,7 @@ impl BenchShop {
             scarce_units,
             ordered: paid.clone(),
             paid,
+            last_paid: Cell::default(),
             mail: None,
             missing_frames: Cell::new(0),
         })

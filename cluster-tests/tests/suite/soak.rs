@@ -1,0 +1,91 @@
+//! Promise: `agora bench soak` does all its work, checks the books after faults, and reports what it has measured however it ends.
+
+use std::{
+    fs,
+    process::{Output, Stdio},
+    time::Duration,
+};
+
+use agora_cluster_tests::{environment, turn::Turn};
+use rustix::process::{Pid, Signal, kill_process};
+use serde_json::Value;
+use tokio::{
+    io::{AsyncBufReadExt, AsyncReadExt, BufReader},
+    process::{Child, Command},
+    time::timeout,
+};
+
+use crate::BINARY;
+
+const TIMEOUT: Duration = Duration::from_mins(5);
+
+fn start(words: &[&str]) -> Child {
+    let mut command = Command::from(environment::command(BINARY));
+    command.args(["bench", "soak", "--protections", "--rate", "4", "--skus", "5", "--connections", "8"]).args(words);
+    command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).kill_on_drop(true).spawn().unwrap()
+}
+
+fn signal(pid: u32, signal: Signal) {
+    kill_process(Pid::from_raw(pid.try_into().unwrap()).unwrap(), signal).unwrap();
+}
+
+/// Calls `act` with the line that announces a fault, and with the process of a soak that would last for days.
+async fn ended_at_fault(number: usize, act: impl FnOnce(&str, u32)) -> (String, String) {
+    let mut soak = start(&["--seconds", "200000", "--fault-every", "2"]);
+    let mut progress = BufReader::new(soak.stderr.take().unwrap());
+    let mut said = String::new();
+    let run = async {
+        while said.matches("\nfault ").count() < number {
+            assert!(progress.read_line(&mut said).await.unwrap() > 0, "{said}");
+        }
+        act(said.lines().last().unwrap(), soak.id().unwrap());
+        progress.read_to_string(&mut said).await.unwrap();
+        soak.wait_with_output().await.unwrap()
+    };
+
+    let Output { status, stdout, .. } = timeout(TIMEOUT, run).await.expect("the soak does not end");
+    assert!(!status.success(), "{said}");
+    (String::from_utf8(stdout).unwrap(), said)
+}
+
+#[tokio::test]
+async fn a_soak_does_every_chore_and_plots_memory_and_disk() {
+    let _turn = Turn::busy();
+    let dir = tempfile::tempdir().unwrap();
+    let plot = dir.path().join("soak.svg");
+    let soak = start(&["--seconds", "5", "--json", "--plot", plot.to_str().unwrap()]);
+    let output = timeout(TIMEOUT, soak.wait_with_output()).await.unwrap().unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+
+    let figures: Value = serde_json::from_slice(&output.stdout).unwrap();
+    let remarks = figures["remarks"].as_array().unwrap();
+    for chore in ["refunds", "imports", "reports", "backups"] {
+        assert!(remarks.iter().any(|remark| remark[0] == chore && remark[1] != "0"), "{chore}: {remarks:?}");
+    }
+    let plot = fs::read_to_string(plot).unwrap();
+    assert_eq!(plot.matches("class=\"line ").count(), 6, "a distribution, a rate, two latencies, memory and disk");
+}
+
+/// renaissance-benchmarks/renaissance#119, PragmaticFlow/NBomber#606: an interrupted run lost its figures.
+#[tokio::test]
+async fn an_interrupted_soak_checks_the_books_after_kills_and_pauses() {
+    let _turn = Turn::busy();
+    let (figures, said) = ended_at_fault(6, |_, soak| signal(soak, Signal::INT)).await;
+    assert!(["killing", "pausing", "interrupted"].iter().all(|word| said.contains(word)), "{said}");
+    assert!(figures.contains("agree with") && figures.contains("agree for"), "{figures}{said}");
+}
+
+/// scylladb/scylla-cluster-tests#4926: a crash during a fault passed. #10424: the faults ended, and the load went on.
+#[tokio::test]
+async fn a_node_that_dies_beside_a_fault_ends_the_soak() {
+    let _turn = Turn::busy();
+    let kill_another_node = |announcement: &str, soak: u32| {
+        let file = if announcement.contains("node 3") { "n2.toml" } else { "n3.toml" };
+        let children = fs::read_to_string(format!("/proc/{soak}/task/{soak}/children")).unwrap();
+        let has_file = |pid: &&str| fs::read_to_string(format!("/proc/{pid}/cmdline")).unwrap().contains(file);
+        signal(children.split_whitespace().find(has_file).unwrap().parse().unwrap(), Signal::KILL);
+    };
+
+    let (figures, said) = ended_at_fault(1, kill_another_node).await;
+    assert!(figures.contains("checkouts per second") && said.contains("exited (signal 9)"), "{figures}{said}");
+}

@@ -1,0 +1,126 @@
+//! What staff do in a soak while guests buy, and the shop's own check of its books.
+
+use std::{fmt::Write, time::Duration};
+
+use agora_client::Client;
+use anyhow::{Context, ensure};
+use jiff::{SignedDuration, Timestamp};
+use serde_json::{Value, json};
+use tokio::time::{Instant, sleep};
+
+use super::storefront::BenchShop;
+use crate::ground::Ground;
+
+/// Time limit of a request with its retries, which outlasts a fault.
+const REQUEST_TIMEOUT: Duration = Duration::from_mins(2);
+/// Time limit of an import, or of the payout of a refund.
+const JOB_TIMEOUT: Duration = Duration::from_mins(10);
+/// Time limit of work that reads the whole shop.
+const SCAN_TIMEOUT: Duration = Duration::from_hours(12);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
+const REPORTED: SignedDuration = SignedDuration::from_hours(7 * 24);
+
+#[derive(Clone, Copy, Debug)]
+pub enum Chore {
+    Refund,
+    Import,
+    Report,
+    Backup,
+}
+
+impl Chore {
+    pub const ALL: [Self; 4] = [Self::Refund, Self::Import, Self::Report, Self::Backup];
+
+    pub fn plural(self) -> &'static str {
+        match self {
+            Self::Refund => "refunds",
+            Self::Import => "imports",
+            Self::Report => "reports",
+            Self::Backup => "backups",
+        }
+    }
+
+    /// Returns the pause between two of them, for a rate of checkouts.
+    pub fn interval(self, rate: f64) -> Duration {
+        match self {
+            // One order in fifty.
+            Self::Refund => Duration::try_from_secs_f64(50.0 / rate).unwrap_or(Duration::MAX),
+            // No divisor of a usual interval between faults, so that they meet in every phase.
+            Self::Import => Duration::from_secs(70),
+            Self::Report => Duration::from_secs(10),
+            // Each is a whole copy, so their number must not grow with the run.
+            Self::Backup => Duration::MAX,
+        }
+    }
+
+    /// Returns false if there was nothing to do.
+    pub async fn run(self, round: u64, shop: &BenchShop, ground: &Ground) -> anyhow::Result<bool> {
+        let key = format!("{}-{round}", self.plural());
+        let client = staff(ground)?;
+        match self {
+            Self::Refund => return refund(&client, &key, shop).await,
+            Self::Import => import(&client, &key, shop.skus.len(), round).await?,
+            Self::Report => report(&client).await?,
+            Self::Backup => {
+                ground.admin(SCAN_TIMEOUT)?.patient().post("/api/v2/cluster/backups", &key, &json!({})).await?;
+            }
+        }
+        Ok(true)
+    }
+}
+
+fn staff(ground: &Ground) -> anyhow::Result<Client> {
+    Client::new(ground.cluster.endpoints.clone(), Some(&ground.cluster.shop_key), REQUEST_TIMEOUT)
+}
+
+async fn refund(client: &Client, key: &str, shop: &BenchShop) -> anyhow::Result<bool> {
+    let Some((order_no, products)) = shop.last_paid.take() else { return Ok(false) };
+    let body = json!({"order_no": order_no, "all": true, "reason": "Ordered twice"});
+    // Until the response, the order may or may not count.
+    shop.paid.borrow_mut().add(products, -1);
+    let id = client.post("/api/v2/refunds", key, &body).await?.id()?;
+    shop.ordered.borrow_mut().add(products, -1);
+
+    await_status(client, &format!("/api/v2/refunds/{id}"), "SUCCEEDED", JOB_TIMEOUT).await?;
+    Ok(true)
+}
+
+/// Changes the prices of drafts, which no guest buys.
+async fn import(client: &Client, key: &str, products: usize, round: u64) -> anyhow::Result<()> {
+    let mut file = "Handle,Title,Status,Variant SKU,Variant Price\n".to_owned();
+    for number in 0..products {
+        writeln!(file, "cup-{number},Cup {number},draft,CUP-{number},{}.00", 10 + round % 10)?;
+    }
+
+    let path = "/api/v2/imports?name=cups.csv&currency=CNY&update_prices=true";
+    let id = client.upload(path, key, "text/csv", file.into()).await?.id()?;
+    await_status(client, &format!("/api/v2/imports/{id}"), "COMPLETED", JOB_TIMEOUT).await.map(drop)
+}
+
+async fn report(client: &Client) -> anyhow::Result<()> {
+    let now = Timestamp::now();
+    let [from, to] = [now - REPORTED, now].map(|time| time.strftime("%F"));
+    client.get(&format!("/api/v2/reports/sales?from={from}&to={to}&dim=category")).await?;
+    client.get("/api/v2/reports/live").await.map(drop)
+}
+
+/// Lets the shop compare all its orders, payments and stock with its ledger. Returns the number of orders.
+pub async fn check_books(ground: &Ground) -> anyhow::Result<u64> {
+    let client = staff(ground)?;
+    let id = client.post("/api/v2/ledger/checks", "books", &json!({})).await?.id()?;
+    let check = await_status(&client, &format!("/api/v2/ledger/checks/{id}"), "MATCHED", SCAN_TIMEOUT).await?;
+    check["result"]["checked"]["orders"].as_u64().context("the check of the books has no result")
+}
+
+async fn await_status(client: &Client, path: &str, wanted: &str, timeout: Duration) -> anyhow::Result<Value> {
+    let deadline = Instant::now() + timeout;
+    loop {
+        let body = client.get(path).await?.body;
+        if body["status"] == wanted {
+            return Ok(body);
+        }
+        let has_failed = body["status"] == "FAILED" || body["status"] == "DIFFERENCES";
+        ensure!(!has_failed && Instant::now() < deadline, "{path} is not {wanted}: {body}");
+        sleep(POLL_INTERVAL).await;
+    }
+}
