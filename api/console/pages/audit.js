@@ -415,7 +415,7 @@ function ChangeDetails({ change, record, onLeave }) {
     <section class="audit-change">
       <div class="line" data-wrap>
         <b class="strong">${eventName(change, record)}</b>
-        ${page ? html`<a href=${page}>${name}</a>` : html`<span>${name}</span>`}
+        ${page ? html`<a href=${page}>${name || t('Open')}</a>` : html`<span>${name}</span>`}
         ${object && html`
           <a class="small push" href=${href('/audit', { object })} onClick=${onLeave}>
             ${t('All its changes')}
