@@ -11,6 +11,7 @@ import fcntl
 import os
 import select
 import shlex
+import signal
 import struct
 import subprocess
 import sys
@@ -76,6 +77,8 @@ def main() -> None:
     subprocess.run(["sh", "-ec", NETWORK], check=True)
     threading.Thread(target=delay, args=(device, args.round_trip_ms / 2_000), daemon=True).start()
 
+    # The benchmark gets Ctrl-C too, and needs its network until it has stopped its nodes.
+    signal.signal(signal.SIGINT, lambda *_: None)
     with tempfile.TemporaryDirectory() as folder:
         program = Path(folder, "agora")
         program.write_text(PROGRAM.format(agora=shlex.quote(str(args.agora.resolve()))))
