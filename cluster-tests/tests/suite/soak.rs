@@ -2,6 +2,7 @@
 
 use std::{
     fs,
+    path::Path,
     process::{Output, Stdio},
     time::Duration,
 };
@@ -19,8 +20,9 @@ use crate::BINARY;
 
 const TIMEOUT: Duration = Duration::from_mins(5);
 
-fn start(words: &[&str]) -> Child {
+fn start(dir: &Path, words: &[&str]) -> Child {
     let mut command = Command::from(environment::command(BINARY));
+    command.env("TMPDIR", dir);
     command.args(["bench", "soak", "--protections", "--rate", "4", "--skus", "5", "--connections", "8"]).args(words);
     command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).kill_on_drop(true).spawn().unwrap()
 }
@@ -31,7 +33,8 @@ fn signal(pid: u32, signal: Signal) {
 
 /// Calls `act` with the line that announces a fault, and with the process of a soak that would last for days.
 async fn ended_at_fault(number: usize, act: impl FnOnce(&str, u32)) -> (String, String) {
-    let mut soak = start(&["--seconds", "200000", "--fault-every", "2"]);
+    let dir = tempfile::tempdir().unwrap();
+    let mut soak = start(dir.path(), &["--seconds", "200000", "--fault-every", "2"]);
     let mut progress = BufReader::new(soak.stderr.take().unwrap());
     let mut said = String::new();
     let run = async {
@@ -45,21 +48,23 @@ async fn ended_at_fault(number: usize, act: impl FnOnce(&str, u32)) -> (String, 
 
     let Output { status, stdout, .. } = timeout(TIMEOUT, run).await.expect("the soak does not end");
     assert!(!status.success(), "{said}");
+    assert!(fs::read_dir(&dir).unwrap().any(|left| left.unwrap().path().join("n3.log").exists()), "{said}");
     (String::from_utf8(stdout).unwrap(), said)
 }
 
 #[tokio::test]
-async fn a_soak_does_every_chore_and_plots_memory_and_disk() {
+async fn a_soak_passes_with_faults_does_every_chore_and_plots_memory_and_disk() {
     let _turn = Turn::busy();
     let dir = tempfile::tempdir().unwrap();
     let plot = dir.path().join("soak.svg");
-    let soak = start(&["--seconds", "5", "--json", "--plot", plot.to_str().unwrap()]);
+    let soak =
+        start(dir.path(), &["--seconds", "12", "--fault-every", "4", "--json", "--plot", plot.to_str().unwrap()]);
     let output = timeout(TIMEOUT, soak.wait_with_output()).await.unwrap().unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
 
     let figures: Value = serde_json::from_slice(&output.stdout).unwrap();
     let remarks = figures["remarks"].as_array().unwrap();
-    for chore in ["refunds", "imports", "reports", "backups"] {
+    for chore in ["refunds", "imports", "reports", "backups", "faults"] {
         assert!(remarks.iter().any(|remark| remark[0] == chore && remark[1] != "0"), "{chore}: {remarks:?}");
     }
     let plot = fs::read_to_string(plot).unwrap();
@@ -82,10 +87,11 @@ async fn a_node_that_dies_beside_a_fault_ends_the_soak() {
     let kill_another_node = |announcement: &str, soak: u32| {
         let file = if announcement.contains("node 3") { "n2.toml" } else { "n3.toml" };
         let children = fs::read_to_string(format!("/proc/{soak}/task/{soak}/children")).unwrap();
-        let has_file = |pid: &&str| fs::read_to_string(format!("/proc/{pid}/cmdline")).unwrap().contains(file);
+        let has_file =
+            |pid: &&str| fs::read_to_string(format!("/proc/{pid}/cmdline")).is_ok_and(|line| line.contains(file));
         signal(children.split_whitespace().find(has_file).unwrap().parse().unwrap(), Signal::KILL);
     };
 
     let (figures, said) = ended_at_fault(1, kill_another_node).await;
-    assert!(figures.contains("checkouts per second") && said.contains("exited (signal 9)"), "{figures}{said}");
+    assert!(figures.contains("checkouts per second") && said.contains("(signal 9)"), "{figures}{said}");
 }

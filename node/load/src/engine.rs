@@ -42,8 +42,8 @@ use crate::{
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(30);
 /// Pause after an error, so that a stopped node does not receive thousands of requests per second.
 const ERROR_PAUSE: Duration = Duration::from_millis(20);
-/// Time after which an unused connection is replaced, because the node may have closed it.
-const IDLE_MAX: Duration = Duration::from_secs(30);
+/// Time after which an unused connection is replaced, because a node closes it after 75 s.
+const IDLE_MAX: Duration = Duration::from_secs(70);
 /// Minimum sleep of the pacer. Sessions that fall due meanwhile are released together, but their
 /// latency counts from their own due time.
 const PACE_SLEEP_MIN: Duration = Duration::from_micros(100);

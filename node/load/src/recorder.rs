@@ -210,8 +210,13 @@ impl Recorder {
     pub fn fail(&mut self, error: &str) {
         if self.is_faulty {
             self.fault_errors += 1;
-            return;
+        } else {
+            self.fail_regardless(error);
         }
+    }
+
+    /// Records a failure that no fault excuses.
+    pub fn fail_regardless(&mut self, error: &str) {
         self.total.errors += 1;
         self.first_error.get_or_insert_with(|| error.to_owned());
     }

@@ -1,6 +1,10 @@
 //! The three nodes that a benchmark starts itself, as child processes in a temporary directory.
 
-use std::{fs, net::TcpListener, path::Path};
+use std::{
+    fs,
+    net::TcpListener,
+    path::{Path, PathBuf},
+};
 
 use agora_api::KeyUse;
 use agora_client::http_port::HttpPort;
@@ -132,6 +136,15 @@ impl OwnCluster {
         }
         self.fleet.ready(&self.places).await?;
         Ok(pid)
+    }
+
+    /// Copies the logs into a directory that stays.
+    pub fn keep_logs(&self) -> std::io::Result<PathBuf> {
+        let dir = tempfile::Builder::new().prefix("agora-logs-").tempdir()?;
+        for place in &self.places {
+            fs::copy(&place.log, dir.path().join(format!("n{}.log", place.id)))?;
+        }
+        Ok(dir.keep())
     }
 
     /// Stops the nodes and deletes their directory.

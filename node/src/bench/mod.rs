@@ -74,6 +74,12 @@ pub async fn run(command: MeasureCommand) -> anyhow::Result<()> {
         mock_key: Some(own.mock_key),
     };
     let result = measure(&scenario, cluster, &mut own, &mut signals, console).await;
+    if result.is_err() && matches!(scenario, Scenario::Soak(_)) {
+        match own.keep_logs() {
+            Ok(dir) => stderr::say(&format!("agora: the logs of the nodes are in {}", dir.display())),
+            Err(error) => stderr::say(&format!("agora: cannot keep the logs of the nodes: {error}")),
+        }
+    }
     own.stop().await;
     result
 }

@@ -169,13 +169,9 @@ impl Fleet {
 
     /// Waits until a child exits. Never resolves if none is left.
     pub async fn next_exit(&mut self) -> Exited {
-        match self.exits.recv().await {
-            Some(exited) => {
-                self.running.retain(|child| child.id != exited.id);
-                exited
-            }
-            None => std::future::pending().await,
-        }
+        let exited = self.exits.recv().await.expect("the fleet has a sender");
+        self.running.retain(|child| child.id != exited.id);
+        exited
     }
 
     /// Stops all children at once by closing their standard input, and kills those that do not stop

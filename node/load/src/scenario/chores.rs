@@ -1,9 +1,10 @@
-//! What staff do in a soak while guests buy, and the shop's own check of its books.
+//! What staff do in a soak while guests buy, and what they check.
 
 use std::{fmt::Write, time::Duration};
 
 use agora_client::Client;
 use anyhow::{Context, ensure};
+use hyper::Method;
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
@@ -20,7 +21,7 @@ const SCAN_TIMEOUT: Duration = Duration::from_hours(12);
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 const REPORTED: SignedDuration = SignedDuration::from_hours(7 * 24);
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Chore {
     Refund,
     Import,
@@ -43,7 +44,7 @@ impl Chore {
     /// Returns the pause between two of them, for a rate of checkouts.
     pub fn interval(self, rate: f64) -> Duration {
         match self {
-            // One order in fifty.
+            // At most one order in fifty.
             Self::Refund => Duration::try_from_secs_f64(50.0 / rate).unwrap_or(Duration::MAX),
             // No divisor of a usual interval between faults, so that they meet in every phase.
             Self::Import => Duration::from_secs(70),
@@ -62,7 +63,13 @@ impl Chore {
             Self::Import => import(&client, &key, shop.skus.len(), round).await?,
             Self::Report => report(&client).await?,
             Self::Backup => {
-                ground.admin(SCAN_TIMEOUT)?.patient().post("/api/v2/cluster/backups", &key, &json!({})).await?;
+                let admin = ground.admin(SCAN_TIMEOUT)?.patient();
+                let made = admin.send(Method::POST, "/api/v2/cluster/backups", Some(&key), Some(&json!({}))).await?;
+                // The scheduled backup is being written.
+                if made.body["code"] == "LIMIT_EXCEEDED" {
+                    return Ok(false);
+                }
+                made.success()?;
             }
         }
         Ok(true)
@@ -74,7 +81,7 @@ fn staff(ground: &Ground) -> anyhow::Result<Client> {
 }
 
 async fn refund(client: &Client, key: &str, shop: &BenchShop) -> anyhow::Result<bool> {
-    let Some((order_no, products)) = shop.last_paid.take() else { return Ok(false) };
+    let Some((order_no, products)) = shop.recently_paid.borrow_mut().pop_front() else { return Ok(false) };
     let body = json!({"order_no": order_no, "all": true, "reason": "Ordered twice"});
     // Until the response, the order may or may not count.
     shop.paid.borrow_mut().add(products, -1);
@@ -94,7 +101,9 @@ async fn import(client: &Client, key: &str, products: usize, round: u64) -> anyh
 
     let path = "/api/v2/imports?name=cups.csv&currency=CNY&update_prices=true";
     let id = client.upload(path, key, "text/csv", file.into()).await?.id()?;
-    await_status(client, &format!("/api/v2/imports/{id}"), "COMPLETED", JOB_TIMEOUT).await.map(drop)
+    let import = await_status(client, &format!("/api/v2/imports/{id}"), "COMPLETED", JOB_TIMEOUT).await?;
+    ensure!(import["errors"] == 0 && import["counts"]["failed"] == 0, "rows were rejected: {import}");
+    Ok(())
 }
 
 async fn report(client: &Client) -> anyhow::Result<()> {
@@ -102,6 +111,16 @@ async fn report(client: &Client) -> anyhow::Result<()> {
     let [from, to] = [now - REPORTED, now].map(|time| time.strftime("%F"));
     client.get(&format!("/api/v2/reports/sales?from={from}&to={to}&dim=category")).await?;
     client.get("/api/v2/reports/live").await.map(drop)
+}
+
+/// Orders with an unknown outcome give the final check a margin, in which a lost order could hide.
+pub async fn check_still_paid(orders: impl Iterator<Item = String>, ground: &Ground) -> anyhow::Result<()> {
+    let client = staff(ground)?;
+    for order_no in orders {
+        let order = client.get(&format!("/api/v2/orders/{order_no}")).await.with_context(|| order_no.clone())?.body;
+        ensure!(order["status"] == "PAID", "{order_no} is {}", order["status"]);
+    }
+    Ok(())
 }
 
 /// Lets the shop compare all its orders, payments and stock with its ledger. Returns the number of orders.

@@ -234,8 +234,7 @@ impl GuestLine {
             "payment" => values.extend([("payment", text(b"\"pay_no\":\"")?)]),
             "capture" if text(b"\"status\":\"")? != "CAPTURED" => return None,
             "capture" => {
-                self.shop.paid.borrow_mut().add(self.guest.products, 1);
-                self.shop.last_paid.set(Some((values["order"].clone(), self.guest.products)));
+                self.shop.note_paid(&values["order"], self.guest.products);
                 if let Some(mail) = &self.shop.mail {
                     mail.expect_for(&values["email"]);
                 }
@@ -341,7 +340,7 @@ mod tests {
             scarce_units: None,
             ordered: paid.clone(),
             paid,
-            last_paid: None.into(),
+            recently_paid: RefCell::default(),
             mail: None,
             missing_frames: 0.into(),
         };

@@ -4,11 +4,14 @@ use std::{cell::Cell, rc::Rc, time::Duration};
 
 use anyhow::{Context, ensure};
 use futures_util::future::{join, join_all};
-use tokio::{sync::oneshot, time::Instant};
+use tokio::{
+    sync::oneshot,
+    time::{Instant, sleep},
+};
 
 use super::{
     Prepared,
-    chores::{Chore, check_books},
+    chores::{Chore, check_books, check_still_paid},
     guests,
     storefront::{BenchShop, UNITS},
 };
@@ -27,6 +30,10 @@ const CHORE_PARTS: u32 = 9;
 const OUTAGE_MAX: Duration = Duration::from_secs(10);
 /// Time after a node's return in which the guests who have waited must be served.
 const RECOVERY_TIMEOUT: Duration = Duration::from_mins(5);
+/// Time in which the last responses of a failing node arrive.
+const LAST_RESPONSES: Duration = Duration::from_millis(100);
+/// A busy leader may be late with its metrics.
+const LEADER_ATTEMPTS: usize = 5;
 /// This node is never killed, because a restart would hide a leak of memory.
 const SPARED_NODE: usize = 0;
 
@@ -62,13 +69,13 @@ fn choose_fault(round: usize, leader: usize, nodes: usize) -> (usize, NodeFault)
 }
 
 impl Soak {
-    /// Causes faults and does the chores until the run ends, and finishes those that have begun.
+    /// Causes faults and does the chores until the run ends, and finishes those that have begun unless it is cut short.
     pub async fn work(&self, shared: &Shared, ground: &Ground) {
         let length = Duration::from_secs(ground.load.seconds);
         let end = Instant::now() + length;
         // Returns false at the end of the run.
         let rest = async |pause: Duration| {
-            let is_over = || Instant::now() >= end || shared.is_done() || ground.is_cut_short();
+            let is_over = || Instant::now() >= end || shared.is_done();
             wait(Instant::now() + pause.min(length), is_over).await;
             !is_over()
         };
@@ -84,21 +91,27 @@ impl Soak {
             let mut round = 0;
             while rest(chore.interval(self.rate).min(length / CHORE_PARTS)).await {
                 let edges = self.fault_edges.get();
-                match chore.run(round, &self.shop, ground).await {
+                let result = chore.run(round, &self.shop, ground).await;
+                let has_met_fault = self.fault_edges.get() != edges || edges % 2 == 1;
+                match result {
                     Ok(is_done) => done.update(|count| count + u64::from(is_done)),
-                    Err(_) if self.fault_edges.get() != edges => shared.record(|recorder| recorder.fault_errors += 1),
-                    Err(error) => shared.record(|recorder| recorder.fail(&format!("{}: {error:#}", chore.plural()))),
+                    // A backup ends with its node. All other work must survive a fault.
+                    Err(_) if chore == Chore::Backup && has_met_fault => {
+                        shared.record(|recorder| recorder.fault_errors += 1);
+                    }
+                    Err(error) => fail(shared, &format!("{}: {error:#}", chore.plural())),
                 }
                 round += 1;
             }
         });
-        join(faults, join_all(chores)).await;
+        tokio::select! {
+            _ = join(faults, join_all(chores)) => {}
+            () = self.outages.closed() => {}
+        }
     }
 
     async fn cause_fault(&self, round: usize, shared: &Shared, ground: &Ground) {
-        let Some(leader) = ground.read().await.leader() else {
-            return shared.record(|recorder| recorder.fail("no node leads between two faults"));
-        };
+        let Some(leader) = find_leader(ground).await else { return fail(shared, "no node leads between two faults") };
         let (node, fault) = choose_fault(round, leader, ground.cluster.endpoints.len());
         let role = if node == leader { "the leader" } else { "a follower" };
         let verb = if fault == NodeFault::Kill { "killing" } else { "pausing" };
@@ -109,15 +122,20 @@ impl Soak {
         let outage = NodeOutage { node, fault, length: OUTAGE_MAX.min(self.fault_interval / 4), back };
         // Either fails only if the run is cut short.
         let Ok(()) = self.outages.send(outage).await else { return };
+        sleep(LAST_RESPONSES).await;
+        let paid = self.shop.recently_paid.take().into_iter().map(|(order_no, _)| order_no);
         let Ok(pid) = pid.await else { return };
         ground.pids.borrow_mut()[node] = pid;
 
         let returned = Instant::now();
         shared.reconnect();
-        wait(returned + RECOVERY_TIMEOUT, || shared.has_caught_up_with(returned) || ground.is_cut_short()).await;
+        wait(returned + RECOVERY_TIMEOUT, || shared.has_caught_up_with(returned) || shared.is_done()).await;
         self.set_faulty(false, shared);
         if returned.elapsed() >= RECOVERY_TIMEOUT {
-            shared.record(|recorder| recorder.fail("guests still queue long after a fault: lower --rate"));
+            fail(shared, "guests still queue long after a fault: lower --rate");
+        }
+        if let Err(error) = check_still_paid(paid, ground).await {
+            fail(shared, &format!("an order that was paid before fault {}: {error:#}", round + 1));
         }
     }
 
@@ -150,10 +168,24 @@ impl Soak {
     }
 }
 
+async fn find_leader(ground: &Ground) -> Option<usize> {
+    for _ in 0..LEADER_ATTEMPTS {
+        if let Some(leader) = ground.read().await.leader() {
+            return Some(leader);
+        }
+        sleep(Duration::from_secs(1)).await;
+    }
+    None
+}
+
+fn fail(shared: &Shared, error: &str) {
+    shared.record(|recorder| recorder.fail_regardless(&format!("{:.0}: {error}", jiff::Timestamp::now())));
+}
+
 /// A guest who is turned away between two faults counts too.
 pub fn judge(report: &Report) -> anyhow::Result<()> {
     let failed = report.errors + report.refused;
-    ensure!(failed == 0, "the soak has failed: {failed} requests outside the faults have failed or were refused");
+    ensure!(failed == 0, "the soak has failed: {failed} errors or refusals that no fault excuses");
     Ok(())
 }
 
@@ -187,6 +219,12 @@ mod tests {
                 assert_eq!(faults.contains(&(node, NodeFault::Kill)), node != SPARED_NODE, "{faults:?}");
             }
         }
+    }
+
+    #[test]
+    fn one_error_or_refusal_fails_a_soak() {
+        let passes = |errors, refused| judge(&Report { errors, refused, ..crate::report::tests::report() }).is_ok();
+        assert!(passes(0, 0) && !passes(1, 0) && !passes(0, 1));
     }
 
     #[test]

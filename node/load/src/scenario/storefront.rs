@@ -4,6 +4,7 @@
 
 use std::{
     cell::{Cell, RefCell},
+    collections::VecDeque,
     rc::Rc,
 };
 
@@ -22,6 +23,7 @@ pub const SHIPPING_MINOR: i64 = 1_200;
 /// Words in the titles of products.
 pub const TEAS: [&str; 7] = ["green", "black", "white", "oolong", "jasmine", "matcha", "chai"];
 const CATEGORIES: usize = 8;
+const RECENTLY_PAID_MAX: usize = 256;
 const PRODUCTS_MAX: usize = 100_000;
 /// Units of each product, which is the most that a new product can have.
 pub const UNITS: u64 = 1_000_000;
@@ -38,8 +40,8 @@ pub struct BenchShop {
     pub ordered: RefCell<SalesTally>,
     /// Orders whose buyers have read that they are paid.
     pub paid: RefCell<SalesTally>,
-    /// The number and the products of the newest of them, until it is refunded.
-    pub last_paid: Cell<Option<(String, [usize; 2])>>,
+    /// The numbers and products of the newest of them, unless a soak has taken them.
+    pub recently_paid: RefCell<VecDeque<(String, [usize; 2])>>,
     pub mail: Option<Rc<GuestMail>>,
     /// Number of frames for which guests wait, or have waited in vain.
     pub missing_frames: Cell<u64>,
@@ -124,10 +126,17 @@ impl BenchShop {
             scarce_units,
             ordered: paid.clone(),
             paid,
-            last_paid: Cell::default(),
+            recently_paid: RefCell::default(),
             mail: None,
             missing_frames: Cell::new(0),
         })
+    }
+
+    pub fn note_paid(&self, order_no: &str, products: [usize; 2]) {
+        self.paid.borrow_mut().add(products, 1);
+        let mut recent = self.recently_paid.borrow_mut();
+        recent.push_front((order_no.to_owned(), products));
+        recent.truncate(RECENTLY_PAID_MAX);
     }
 
     /// Compares the stock of every product and the ledger with the responses to the buyers.
