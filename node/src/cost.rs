@@ -15,9 +15,10 @@ use agora_actors::{Shop, ShopConfig};
 use agora_api::ApiConfig;
 use agora_raft::{Boot, Clock, Exec, Member, RaftConfig, World};
 use agora_storage::{MemDisk, MemRows, Rows};
-use axum::{Router, body::to_bytes};
-use futures_util::future::join_all;
-use http::Request;
+use bytes::Bytes;
+use futures_util::future::{LocalBoxFuture, join_all};
+use http::{Request, StatusCode};
+use http_body_util::BodyExt;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 use tower::ServiceExt;
@@ -44,10 +45,12 @@ impl Clock for PausedClock {
     }
 }
 
+type Exchange = LocalBoxFuture<'static, (StatusCode, Bytes)>;
+
 struct CountedShop {
     shop: Shop,
     rows: Arc<MemRows>,
-    router: Router,
+    exchange: Box<dyn Fn(Request<String>) -> Exchange>,
 }
 
 /// The key or token of a buyer, and the number from which it makes idempotency keys.
@@ -69,7 +72,15 @@ impl CountedShop {
         sleep(Duration::from_secs(5)).await;
 
         let config = ApiConfig { shop_key: SHOP_KEY.to_owned(), admin_key: "admin".to_owned(), ..ApiConfig::default() };
-        Self { router: agora_api::router(agora_api::start(shop.clone(), config)), shop, rows }
+        let router = agora_api::router(agora_api::start(shop.clone(), config));
+        let exchange = move |request: Request<String>| -> Exchange {
+            let response = router.clone().oneshot(request);
+            Box::pin(async {
+                let (head, body) = response.await.unwrap().into_parts();
+                (head.status, body.collect().await.unwrap().to_bytes())
+            })
+        };
+        Self { shop, rows, exchange: Box::new(exchange) }
     }
 
     async fn send(&self, sender: &mut Sender, method: &str, path: &str, body: impl FnOnce() -> Value) -> Value {
@@ -87,10 +98,9 @@ impl CountedShop {
             request.header("if-match", "*").body(body().to_string())
         });
 
-        let (head, body) = self.router.clone().oneshot(request.unwrap()).await.unwrap().into_parts();
-        let body = to_bytes(body, usize::MAX).await.unwrap();
+        let (status, body) = uncounted(|| (self.exchange)(request.unwrap())).await;
         let body = uncounted(|| serde_json::from_slice(&body).unwrap());
-        assert!(head.status.is_success(), "{method} {path}: {body}");
+        assert!(status.is_success(), "{method} {path}: {body}");
         body
     }
 
