@@ -1,6 +1,7 @@
 //! Counts what an order and a checkout cost, and compares that with `cost.txt`.
 //!
-//! The node runs on this thread and on a paused clock, so no load changes a count. It has no sockets, peers or files.
+//! The node runs on this thread and on a paused clock, so no load changes a count. It has no
+//! sockets, peers or files.
 
 use std::{
     env,
@@ -26,7 +27,8 @@ use tower::ServiceExt;
 use crate::allocator::counting::{allocations, uncounted};
 
 const RECORD: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/cost.txt");
-/// Accepted shares of a recorded count. The record is of an unoptimised build, and an optimised one can omit allocations.
+/// Accepted shares of a recorded count. The record is of an unoptimised build, and an optimised one
+/// can omit allocations.
 const ACCEPTED: RangeInclusive<f64> = 0.9..=1.02;
 const BUYERS: usize = 16;
 const ROUNDS: usize = 8;
@@ -114,7 +116,8 @@ impl CountedShop {
         [allocations(), self.shop.cluster().counters().log_bytes_written.get(), row_bytes]
     }
 
-    /// Returns the counts for one purchase. A first round fills the caches. `buy` gets the number of its buyer.
+    /// Returns the counts for one purchase. A first round fills the caches. `buy` gets the number
+    /// of its buyer.
     async fn cost(&self, first_buyer: usize, buy: impl AsyncFn(usize)) -> [u64; 3] {
         let mut before = [0; 3];
         for round in 0..=ROUNDS {
@@ -132,7 +135,8 @@ fn text<'a>(body: &'a Value, pointer: &str) -> &'a str {
     body.pointer(pointer).and_then(Value::as_str).unwrap_or_else(|| panic!("{pointer} is not in {body}"))
 }
 
-/// The shop and the requests are those of `agora bench orders` and `agora bench checkout --protections`.
+/// The shop and the requests are those of `agora bench orders` and `agora bench checkout
+/// --protections`.
 async fn measure() -> [(&'static str, [u64; 3]); 2] {
     let shop = CountedShop::start().await;
     let program = |number: usize| Sender { bearer: Some(SHOP_KEY.to_owned()), next_key: 100 * number };

@@ -1,4 +1,5 @@
-//! Promise: `agora bench soak` does all its work, checks the books after faults, and reports what it has measured however it ends.
+//! Promise: `agora bench soak` does all its work, checks the books after faults, and reports what
+//! it has measured however it ends.
 
 use std::{
     fs,
@@ -31,7 +32,8 @@ fn signal(pid: u32, signal: Signal) {
     kill_process(Pid::from_raw(pid.try_into().unwrap()).unwrap(), signal).unwrap();
 }
 
-/// Calls `act` with the line that announces a fault, and with the process of a soak that would last for days.
+/// Calls `act` with the line that announces a fault, and with the process of a soak that would last
+/// for days.
 async fn ended_at_fault(number: usize, act: impl FnOnce(&str, u32)) -> (String, String) {
     let dir = tempfile::tempdir().unwrap();
     let mut soak = start(dir.path(), &["--seconds", "200000", "--fault-every", "2"]);
@@ -71,7 +73,8 @@ async fn a_soak_passes_with_faults_does_every_chore_and_plots_memory_and_disk() 
     assert_eq!(plot.matches("class=\"line ").count(), 6, "a distribution, a rate, two latencies, memory and disk");
 }
 
-/// renaissance-benchmarks/renaissance#119, PragmaticFlow/NBomber#606: an interrupted run lost its figures.
+/// renaissance-benchmarks/renaissance#119, PragmaticFlow/NBomber#606: an interrupted run lost its
+/// figures.
 #[tokio::test]
 async fn an_interrupted_soak_checks_the_books_after_kills_and_pauses() {
     let _turn = Turn::busy();
@@ -80,7 +83,8 @@ async fn an_interrupted_soak_checks_the_books_after_kills_and_pauses() {
     assert!(figures.contains("agree with") && figures.contains("agree for"), "{figures}{said}");
 }
 
-/// scylladb/scylla-cluster-tests#4926: a crash during a fault passed. #10424: the faults ended, and the load went on.
+/// scylladb/scylla-cluster-tests#4926: a crash during a fault passed. #10424: the faults ended, and
+/// the load went on.
 #[tokio::test]
 async fn a_node_that_dies_beside_a_fault_ends_the_soak() {
     let _turn = Turn::busy();

@@ -264,13 +264,14 @@ impl Shared {
         due == 0 && self.in_progress.borrow().iter().all(Option::is_none)
     }
 
-    /// Returns whether no session waits for a connection, and all that were due before `time` have ended.
+    /// Returns whether no session waits for a connection, and all that were due before `time` have
+    /// ended.
     pub fn has_caught_up_with(&self, time: Instant) -> bool {
         let due = self.schedule.as_ref().map_or(0, |schedule| schedule.due.available_permits());
         due == 0 && self.in_progress.borrow().iter().flatten().all(|due| *due >= time)
     }
 
-    /// Lets every connection begin its next session anew, at its first node.
+    /// Makes every connection reconnect to its initial node before its next session.
     pub fn reconnect(&self) {
         self.reconnections.update(|count| count + 1);
     }
@@ -298,7 +299,7 @@ impl Shared {
         look(&self.recorder.borrow())
     }
 
-    /// Records what happens outside the connections.
+    /// Passes the recorder to `change`, for results that no connection reports.
     pub fn record(&self, change: impl FnOnce(&mut Recorder)) {
         change(&mut self.recorder.borrow_mut());
     }
@@ -658,7 +659,8 @@ mod tests {
         }
     }
 
-    /// Two nodes that record each connection. The first refuses its first one.
+    /// Two nodes in memory. Records the node of each connection attempt, and refuses the first
+    /// attempt.
     struct Dialled(Rc<RefCell<Vec<usize>>>);
 
     impl Dial for Dialled {
@@ -681,7 +683,8 @@ mod tests {
         }
     }
 
-    /// nats-io/nats-server#1556: a restarted node got no clients. spray/spray#1000: a request used a closed connection.
+    /// nats-io/nats-server#1556: a restarted node got no clients. spray/spray#1000: a request used
+    /// a closed connection.
     #[tokio::test(start_paused = true)]
     async fn a_connection_is_replaced_after_a_fault_and_after_a_long_pause() {
         let schedule = Schedule::new(Instant::now(), 1.0);

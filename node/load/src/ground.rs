@@ -60,7 +60,7 @@ pub struct Ground {
     pub console: Console,
     /// The process ids of the cluster, as they are after the faults so far.
     pub pids: Rc<RefCell<Vec<u32>>>,
-    /// Only a soak has it.
+    /// The channel on which a soak requests faults; `None` in other scenarios.
     pub outages: Option<OutageSender>,
     wallets: bool,
     /// Prefix of all codes and idempotency keys, new for every run.

@@ -1,4 +1,4 @@
-//! The faults that a soak asks of the program that has started the nodes.
+//! The faults that a soak requests from the program that has started the nodes.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ pub type OutageSender = mpsc::Sender<NodeOutage>;
 pub enum NodeFault {
     /// The process is killed, and started again.
     Kill,
-    /// The process stands still, with its connections open.
+    /// The process is suspended, with its connections open.
     Pause,
 }
 

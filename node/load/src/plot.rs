@@ -1,4 +1,5 @@
-//! Plots of one run: the latency distribution, and throughput and latency over time. A run with periods
+//! Plots of one run: the latency distribution, and throughput and latency over time. A run with
+//! periods
 //! also gets memory and disk.
 //!
 //! The output is a single SVG without external resources, which follows the light or dark theme of
@@ -139,7 +140,7 @@ impl Chart {
         }
     }
 
-    /// Writes the values of a time axis, in the largest unit of which it has five.
+    /// Writes the values of a time axis, in the largest unit that fits into it five times.
     fn times(&self, out: &mut String) {
         let mut units = [("d", 86_400.0), ("h", 3_600.0), ("min", 60.0)].into_iter();
         let (unit, unit_s) = units.find(|(_, unit_s)| self.x_max >= 5.0 * unit_s).unwrap_or(("s", 1.0));

@@ -110,7 +110,8 @@ pub struct Recorder {
     calm_after_us: Option<u64>,
     /// Message of the first error.
     pub first_error: Option<String>,
-    /// While this is set, failures and latencies count only in the next two.
+    /// Whether a fault is in progress. Failures and latencies then count only in `fault_errors` and
+    /// `fault_sessions`.
     pub is_faulty: bool,
     pub fault_errors: u64,
     pub fault_sessions: Histogram,
@@ -215,7 +216,7 @@ impl Recorder {
         }
     }
 
-    /// Records a failure that no fault excuses.
+    /// Records a failure as an error, even during a fault.
     pub fn fail_regardless(&mut self, error: &str) {
         self.total.errors += 1;
         self.first_error.get_or_insert_with(|| error.to_owned());

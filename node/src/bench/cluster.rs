@@ -97,7 +97,7 @@ impl OwnCluster {
         format!("node {} exited ({}){}", exited.id, exited.status, log.unwrap_or_default())
     }
 
-    /// Causes the outages that are asked for, until a node exits by itself or does not come back.
+    /// Causes the requested outages, until a node exits by itself or does not become ready again.
     pub async fn supervise(&mut self, mut outages: mpsc::Receiver<NodeOutage>) -> anyhow::Error {
         loop {
             let outage = tokio::select! {
@@ -138,7 +138,7 @@ impl OwnCluster {
         Ok(pid)
     }
 
-    /// Copies the logs into a directory that stays.
+    /// Copies the logs into a directory that is not deleted after the run.
     pub fn keep_logs(&self) -> std::io::Result<PathBuf> {
         let dir = tempfile::Builder::new().prefix("agora-logs-").tempdir()?;
         for place in &self.places {

@@ -100,7 +100,7 @@ async fn measure(
         _ = signals.stop() => anyhow!("interrupted"),
     };
 
-    // The figures of days are worth the wait.
+    // A soak may have run for days, so it still checks the books and prints its report.
     if is_soak {
         stderr::say("agora: ending early with the figures so far; interrupt to skip them");
         tokio::select! {

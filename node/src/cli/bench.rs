@@ -34,7 +34,8 @@ pub enum MeasureCommand {
     Storefront(Measure<StorefrontArgs>),
     /// Let guests read pages of the storefront, search and fill carts; one in ten checks out
     Shop(Measure<GuestArgs>),
-    /// Let guests buy at a steady rate for hours or weeks, beside refunds, imports, reports, backups and
+    /// Let guests buy at a steady rate for hours or weeks, beside refunds, imports, reports,
+    /// backups and
     /// a fault every few minutes; fails on an error outside the faults, or if the books differ
     Soak(Measure<SoakArgs>),
     /// Send signed callbacks for many open payments, each several times, and check that each payment

@@ -1,4 +1,4 @@
-//! What staff do in a soak while guests buy, and what they check.
+//! The refunds, imports, reports and backups of a soak, and its checks of orders and books.
 
 use std::{fmt::Write, time::Duration};
 
@@ -41,15 +41,16 @@ impl Chore {
         }
     }
 
-    /// Returns the pause between two of them, for a rate of checkouts.
+    /// Returns the pause between two runs of this chore, for a rate of checkouts.
     pub fn interval(self, rate: f64) -> Duration {
         match self {
             // At most one order in fifty.
             Self::Refund => Duration::try_from_secs_f64(50.0 / rate).unwrap_or(Duration::MAX),
-            // No divisor of a usual interval between faults, so that they meet in every phase.
+            // 70 does not divide the default fault interval, so faults hit every phase of an
+            // import.
             Self::Import => Duration::from_secs(70),
             Self::Report => Duration::from_secs(10),
-            // Each is a whole copy, so their number must not grow with the run.
+            // A backup copies the whole shop, so only the length of the run sets this interval.
             Self::Backup => Duration::MAX,
         }
     }
@@ -113,7 +114,8 @@ async fn report(client: &Client) -> anyhow::Result<()> {
     client.get("/api/v2/reports/live").await.map(drop)
 }
 
-/// Orders with an unknown outcome give the final check a margin, in which a lost order could hide.
+/// Returns an error unless all these orders are paid. The final check could miss a lost order,
+/// because it tolerates orders with an unknown outcome.
 pub async fn check_still_paid(orders: impl Iterator<Item = String>, ground: &Ground) -> anyhow::Result<()> {
     let client = staff(ground)?;
     for order_no in orders {
@@ -123,7 +125,8 @@ pub async fn check_still_paid(orders: impl Iterator<Item = String>, ground: &Gro
     Ok(())
 }
 
-/// Lets the shop compare all its orders, payments and stock with its ledger. Returns the number of orders.
+/// Lets the shop compare all its orders, payments and stock with its ledger. Returns the number of
+/// orders.
 pub async fn check_books(ground: &Ground) -> anyhow::Result<u64> {
     let client = staff(ground)?;
     let id = client.post("/api/v2/ledger/checks", "books", &json!({})).await?.id()?;

@@ -1,4 +1,5 @@
-//! `agora bench checkout`, `storefront`, `shop` and `soak`: guests who browse and buy, without the shop's key.
+//! `agora bench checkout`, `storefront`, `shop` and `soak`: guests who browse and buy, without the
+//! shop's key.
 //!
 //! Each guest has a new e-mail address. The generator acts as their proxy and names a network address
 //! for each, so the limits per address stay on.

@@ -1,4 +1,5 @@
-//! `agora bench soak`: checkouts at a steady rate for hours or weeks, beside the work of staff and a fault every few minutes.
+//! `agora bench soak`: checkouts at a steady rate for hours or weeks, beside the work of staff and
+//! a fault every few minutes.
 
 use std::{cell::Cell, rc::Rc, time::Duration};
 
@@ -25,14 +26,14 @@ use crate::{
 
 /// Number of periods without `--period`.
 pub const PERIODS: u64 = 60;
-/// No chore pauses for longer than this part of the run.
+/// The length of the run divided by this is the maximum interval of a chore.
 const CHORE_PARTS: u32 = 9;
 const OUTAGE_MAX: Duration = Duration::from_secs(10);
 /// Time after a node's return in which the guests who have waited must be served.
 const RECOVERY_TIMEOUT: Duration = Duration::from_mins(5);
 /// Time in which the last responses of a failing node arrive.
 const LAST_RESPONSES: Duration = Duration::from_millis(100);
-/// A busy leader may be late with its metrics.
+/// Maximum number of attempts to find the leader, whose metrics may time out under load.
 const LEADER_ATTEMPTS: usize = 5;
 /// This node is never killed, because a restart would hide a leak of memory.
 const SPARED_NODE: usize = 0;
@@ -61,7 +62,8 @@ pub async fn prepare(args: &SoakArgs, ground: &Ground) -> anyhow::Result<(Prepar
     Ok((prepared, Soak { shop, outages, rate, fault_interval, fault_edges: Cell::new(0), done: Default::default() }))
 }
 
-/// Returns the node and the kind of a fault. Leader and followers take turns, and so do kills and pauses.
+/// Returns the node and the kind of a fault. Leader and followers take turns, and so do kills and
+/// pauses.
 fn choose_fault(round: usize, leader: usize, nodes: usize) -> (usize, NodeFault) {
     let node = if round.is_multiple_of(2) { leader } else { (leader + 1 + round / 2 % (nodes - 1)) % nodes };
     let fault = if node == SPARED_NODE || round % 3 == 2 { NodeFault::Pause } else { NodeFault::Kill };
@@ -69,7 +71,8 @@ fn choose_fault(round: usize, leader: usize, nodes: usize) -> (usize, NodeFault)
 }
 
 impl Soak {
-    /// Causes faults and does the chores until the run ends, and finishes those that have begun unless it is cut short.
+    /// Causes faults and does the chores until the run ends, and finishes those that have begun
+    /// unless it is cut short.
     pub async fn work(&self, shared: &Shared, ground: &Ground) {
         let length = Duration::from_secs(ground.load.seconds);
         let end = Instant::now() + length;
@@ -95,7 +98,7 @@ impl Soak {
                 let has_met_fault = self.fault_edges.get() != edges || edges % 2 == 1;
                 match result {
                     Ok(is_done) => done.update(|count| count + u64::from(is_done)),
-                    // A backup ends with its node. All other work must survive a fault.
+                    // A backup fails when its node is killed. All other work must survive a fault.
                     Err(_) if chore == Chore::Backup && has_met_fault => {
                         shared.record(|recorder| recorder.fault_errors += 1);
                     }
@@ -182,7 +185,7 @@ fn fail(shared: &Shared, error: &str) {
     shared.record(|recorder| recorder.fail_regardless(&format!("{:.0}: {error}", jiff::Timestamp::now())));
 }
 
-/// A guest who is turned away between two faults counts too.
+/// Returns an error if the report has any error or rejected request.
 pub fn judge(report: &Report) -> anyhow::Result<()> {
     let failed = report.errors + report.refused;
     ensure!(failed == 0, "the soak has failed: {failed} errors or refusals that no fault excuses");
@@ -209,7 +212,8 @@ fn drift(values: impl Iterator<Item = Option<f64>>) -> String {
 mod tests {
     use super::*;
 
-    /// scylladb/scylla-cluster-tests#10593: restarts hid leaks. #6567: the faults ran out before the load.
+    /// scylladb/scylla-cluster-tests#10593: restarts hid leaks. #6567: the faults ran out before
+    /// the load.
     #[test]
     fn one_node_is_never_killed_and_all_other_faults_recur() {
         for leader in 0..3 {

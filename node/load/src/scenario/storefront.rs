@@ -40,7 +40,8 @@ pub struct BenchShop {
     pub ordered: RefCell<SalesTally>,
     /// Orders whose buyers have read that they are paid.
     pub paid: RefCell<SalesTally>,
-    /// The numbers and products of the newest of them, unless a soak has taken them.
+    /// Numbers and products of the newest paid orders. A soak removes those that it refunds or
+    /// checks.
     pub recently_paid: RefCell<VecDeque<(String, [usize; 2])>>,
     pub mail: Option<Rc<GuestMail>>,
     /// Number of frames for which guests wait, or have waited in vain.
