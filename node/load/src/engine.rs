@@ -258,17 +258,20 @@ impl Shared {
         self.recorder.borrow_mut().finish(micros(measured));
     }
 
+    /// Returns whether a session is due but has not begun.
+    fn has_backlog(&self) -> bool {
+        self.schedule.as_ref().is_some_and(|schedule| schedule.due.available_permits() > 0)
+    }
+
     /// Returns whether every session that was due has received its response.
     pub fn is_drained(&self) -> bool {
-        let due = self.schedule.as_ref().map_or(0, |schedule| schedule.due.available_permits());
-        due == 0 && self.in_progress.borrow().iter().all(Option::is_none)
+        !self.has_backlog() && self.in_progress.borrow().iter().all(Option::is_none)
     }
 
     /// Returns whether no session waits for a connection, and all that were due before `time` have
     /// ended.
     pub fn has_caught_up_with(&self, time: Instant) -> bool {
-        let due = self.schedule.as_ref().map_or(0, |schedule| schedule.due.available_permits());
-        due == 0 && self.in_progress.borrow().iter().flatten().all(|due| *due >= time)
+        !self.has_backlog() && self.in_progress.borrow().iter().flatten().all(|due| *due >= time)
     }
 
     /// Makes every connection reconnect to its initial node before its next session.

@@ -78,19 +78,25 @@ pub async fn storefront(args: &StorefrontArgs, ground: &Ground) -> anyhow::Resul
 }
 
 pub async fn shop(args: &GuestArgs, ground: &Ground) -> anyhow::Result<(Prepared, Rc<BenchShop>)> {
-    let shop = Rc::new(BenchShop::open(args, None, ground).await?);
-    await_search(ground).await?;
-    let scripts = scripts(&shop, visit, ground).await?;
-    Ok((Prepared { unit: "visit", ops: OPS, writes: WRITES, scripts, rate: args.load.rate, ends: false }, shop))
+    with_pages(args, visit, "visit", ground).await
 }
 
 /// Every guest buys, and half of them read pages or search first.
 pub async fn soak(args: &GuestArgs, ground: &Ground) -> anyhow::Result<(Prepared, Rc<BenchShop>)> {
+    let plan: GuestPlan = |percentile| ["checkout", "fewest", "search and buy", "browse and buy"][percentile % 4];
+    with_pages(args, plan, "checkout", ground).await
+}
+
+async fn with_pages(
+    args: &GuestArgs,
+    plan: GuestPlan,
+    unit: &'static str,
+    ground: &Ground,
+) -> anyhow::Result<(Prepared, Rc<BenchShop>)> {
     let shop = Rc::new(BenchShop::open(args, None, ground).await?);
     await_search(ground).await?;
-    let plan: GuestPlan = |percentile| ["checkout", "fewest", "search and buy", "browse and buy"][percentile % 4];
     let scripts = scripts(&shop, plan, ground).await?;
-    Ok((Prepared { unit: "checkout", ops: OPS, writes: WRITES, scripts, rate: args.load.rate, ends: false }, shop))
+    Ok((Prepared { unit, ops: OPS, writes: WRITES, scripts, rate: args.load.rate, ends: false }, shop))
 }
 
 /// The first search waits for the node's index.
