@@ -327,9 +327,10 @@ impl fmt::Debug for ClaimId {
 pub mod as_text {
     use std::fmt::Display;
 
-    use serde::{Deserialize, Deserializer, Serializer, de::Error};
+    use serde::{Deserializer, Serializer};
 
     use super::PrefixedId;
+    use crate::json_text::parse_text;
 
     /// # Errors
     /// Those of the serializer.
@@ -340,7 +341,7 @@ pub mod as_text {
     /// # Errors
     /// The text is not an id of this kind.
     pub fn deserialize<'de, I: PrefixedId, D: Deserializer<'de>>(deserializer: D) -> Result<I, D::Error> {
-        I::parse_prefixed(&String::deserialize(deserializer)?).map_err(D::Error::custom)
+        parse_text(deserializer, I::parse_prefixed)
     }
 }
 

@@ -3,10 +3,13 @@
 use std::{fmt, marker::PhantomData};
 
 use schemars::JsonSchema;
-use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::body::DocumentBody;
-use crate::id::{PrefixedId, Uid};
+use crate::{
+    id::{PrefixedId, Uid},
+    json_text::parse_text,
+};
 
 /// Id of a document of kind `T`. Serialized as text, such as `cat_01m7…`, because documents are
 /// stored as JSON.
@@ -66,6 +69,6 @@ impl<T: DocumentBody> Serialize for DocumentId<T> {
 
 impl<'de, T: DocumentBody> Deserialize<'de> for DocumentId<T> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        Self::parse_prefixed(&String::deserialize(deserializer)?).map_err(D::Error::custom)
+        parse_text(deserializer, Self::parse_prefixed)
     }
 }

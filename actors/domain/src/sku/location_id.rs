@@ -3,9 +3,12 @@
 use std::{fmt, str::FromStr};
 
 use schemars::JsonSchema;
-use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use crate::id::{BadId, PrefixedId, Uid};
+use crate::{
+    id::{BadId, PrefixedId, Uid},
+    json_text::parse_text,
+};
 
 /// Id of a location's document, or [`Self::DEFAULT`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, JsonSchema)]
@@ -94,7 +97,7 @@ pub(super) fn write_id<I: PrefixedId + fmt::Display, S: Serializer>(id: &I, seri
 
 pub(super) fn read_id<'de, I: PrefixedId, D: Deserializer<'de>>(deserializer: D) -> Result<I, D::Error> {
     if deserializer.is_human_readable() {
-        I::parse_prefixed(&String::deserialize(deserializer)?).map_err(D::Error::custom)
+        parse_text(deserializer, I::parse_prefixed)
     } else {
         Uid::deserialize(deserializer).map(I::from)
     }
