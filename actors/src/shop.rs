@@ -77,11 +77,12 @@ impl Shop {
         let counters = Arc::new(ShopCounters::default());
         let source = Arc::new(RowSource::default());
         // All kinds of entities share the limit. SKUs get half of it, because most entities in use
-        // are SKUs.
+        // are SKUs. Orders get little: each takes kilobytes, and is seldom changed after its
+        // payment.
         let share = |part: usize| (config.live_entities_max / part).max(1);
         let hosts = Arc::new(Hosts::new(
             source.hosts::<Sku>(config.hosts, share(2), source.cold::<Sku>(world.exec)).await?,
-            source.hosts::<Order>(config.hosts, share(4), None).await?,
+            source.hosts::<Order>(config.hosts, share(32), None).await?,
             source.hosts::<Account>(config.hosts, share(8), source.cold::<Account>(world.exec)).await?,
             source.hosts::<Claim>(1, share(16), None).await?,
             source.hosts::<Document>(1, share(32), None).await?,

@@ -19,7 +19,7 @@ use std::{
     ops::Bound,
 };
 
-use agora_domain::{At, Entity, Impossible, Kind};
+use agora_domain::{At, Entity, Impossible};
 use agora_storage::{Batch, Keyspace, Result, RowMark, rows::Rows};
 
 use crate::schema::{self, MOVES_MAX, Moves};
@@ -30,8 +30,8 @@ pub const CACHED_ROWS_MAX: usize = 98_304;
 /// Approximate maximum size of the rows of one kind that are kept between entries, in bytes as
 /// stored. Decoded, they take about twice as much memory.
 pub const CACHED_BYTES_MAX: usize = 16 * 1024 * 1024;
-/// Number of new SKUs or claims with which the younger half is full. Unlike new orders, they are
-/// rarely needed again soon, and an import creates them by the hundred thousand.
+/// Number of new entities with which the younger half is full. Most are needed again within seconds
+/// or not for hours, and a sale or an import creates them by the hundred thousand.
 const CREATED_ROWS_MAX: usize = 3_072;
 
 /// A fast hash without protection against chosen keys: ids are assigned by leaders or are hashes.
@@ -289,8 +289,10 @@ impl<E: Entity> Table<E> {
             self.highest = self.highest.max(id);
             slot.row = Some(row);
         }
-        let is_full_of_new = matches!(E::KIND, Kind::Sku | Kind::Claim) && self.created > CREATED_ROWS_MAX;
-        if is_full_of_new || self.slots.len() > CACHED_ROWS_MAX / 2 || self.bytes > CACHED_BYTES_MAX / 2 {
+        if self.created > CREATED_ROWS_MAX
+            || self.slots.len() > CACHED_ROWS_MAX / 2
+            || self.bytes > CACHED_BYTES_MAX / 2
+        {
             // Both maps keep their capacity, because growing from zero would move every slot
             // several times.
             self.older.clear();
