@@ -37,6 +37,7 @@ pub(crate) struct Op {
 pub(crate) struct RowChange<'a> {
     pub(crate) keyspace: Keyspace,
     pub(crate) old_bytes: usize,
+    pub(crate) is_new: bool,
     /// [`row_format::ROW`] and the key.
     pub(crate) stored_key: &'a [u8],
     /// [`row_format::WHOLE`] and the value; `None` for a removal.
@@ -50,6 +51,10 @@ impl<'a> RowChange<'a> {
 
     pub(crate) fn value(&self) -> Option<&'a [u8]> {
         self.stored_value.map(|stored| &stored[1..])
+    }
+
+    pub(crate) fn bytes(self) -> usize {
+        self.stored_key.len() + self.stored_value.map_or(0, <[u8]>::len)
     }
 }
 
@@ -221,6 +226,7 @@ impl Batch {
             RowChange {
                 keyspace: op.keyspace,
                 old_bytes: op.old_bytes,
+                is_new: op.is_new,
                 stored_key: &self.bytes[op.at..value_at],
                 stored_value: op.value_bytes.map(|bytes| &self.bytes[value_at..value_at + 1 + bytes]),
             }

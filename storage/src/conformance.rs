@@ -474,6 +474,9 @@ fn batch_of(
     digests: &mut BTreeMap<u32, u128>,
 ) -> Batch {
     let mut batch = Batch::new(index);
+    // Runs get direct files from level 10.
+    let state = crate::meta::StateHeader { feature_level: 6 + index as u32, ..Default::default() };
+    batch.put_meta(crate::meta::STATE, crate::codec::encode(&state));
     let mut seen = BTreeMap::<(Keyspace, Vec<u8>), Option<Vec<u8>>>::new();
     for change in changes {
         let (keyspace, key) = (keyspace_of(change.keyspace), key_of(change.key));

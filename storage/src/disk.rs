@@ -488,9 +488,13 @@ impl Disk for FileDisk {
     }
 
     fn free_bytes(&self) -> Option<u64> {
-        let volume = rustix::fs::statvfs(&self.dir).ok()?;
-        Some(volume.f_bavail.saturating_mul(volume.f_frsize))
+        free_bytes(&self.dir)
     }
+}
+
+pub(crate) fn free_bytes(dir: &Path) -> Option<u64> {
+    let volume = rustix::fs::statvfs(dir).ok()?;
+    Some(volume.f_bavail.saturating_mul(volume.f_frsize))
 }
 
 /// The segments of the log in a data directory.

@@ -13,6 +13,7 @@
 //!   background thread, little is left to sync then.
 //! - Every batch writes a marker row with the applied index to every keyspace. A store whose
 //!   keyspaces have different markers is not opened.
+//! - A large run has its new events and responses written [as files](direct_files) before its batch.
 //!
 //! **Buckets.** fjall creates and deletes keyspaces outside of any batch, so a row determines which
 //! Outcomes buckets exist: a list in Meta, which changes in the same batch that first writes to a
@@ -25,12 +26,14 @@
 mod account;
 mod background;
 mod damage;
+mod direct_files;
 mod encryption;
 mod merging;
 mod reclaim;
 pub(crate) mod rewriting;
 mod sealing;
 mod shape;
+mod tiers;
 mod view;
 
 use std::{
@@ -56,6 +59,7 @@ use self::{
     reclaim::Reclaimer,
     sealing::Sealer,
     shape::{keyspace_options, memtable_bytes},
+    tiers::TIERED_SUFFIX,
     view::{FjallView, SnapshotLease, read_row},
 };
 use crate::{
@@ -68,6 +72,7 @@ use crate::{
     hash_places::stored_key,
     journal_cut,
     keyspaces::{Keyspace, Keyspaces},
+    meta::{self, StateHeader},
     overlay::{Base, Run},
     row_format::{self, BUCKETS, KEY_ID, MARKER, Marker, STORED_BYTES_MAX, StoredHead},
     rows::{
@@ -77,6 +82,10 @@ use crate::{
 };
 
 const BUCKETS_VERSION: u8 = 1;
+
+/// Feature level from which runs get direct files and new buckets have tiers. Earlier releases
+/// would neither remove the rows of a file without its batch, nor merge such a bucket.
+const DIRECT_FILES_LEVEL: u32 = 10;
 
 /// Directory in which fjall stores the keyspaces. fjall syncs their contents; this module syncs
 /// their names.
@@ -125,6 +134,10 @@ pub struct FjallRows {
     writer: Mutex<Writer>,
     /// Written before each commit, because a disk that hangs would block a question to fjall.
     is_throttled: AtomicBool,
+    /// Whether the rows have reached [`DIRECT_FILES_LEVEL`].
+    has_direct_files: AtomicBool,
+    /// Size of the memtables that were flushed before direct files. fjall still counts them.
+    flushed_bytes: AtomicU64,
     options: RowOptions,
     commits: Arc<AtomicU64>,
     background_syncs: Arc<AtomicU64>,
@@ -323,6 +336,7 @@ impl FjallRows {
         let key_id = handles.meta.keyspace.get(KEY_ID).map_err(engine)?;
         let mut rows = FjallRows::assemble(database, handles, version, dir, options);
         rows.data_key = key_id.map(|id| keys.find(codec::decode(&id)?)).transpose()?;
+        rows.undo_direct_files()?;
         Ok(Ok(rows))
     }
 
@@ -350,6 +364,8 @@ impl FjallRows {
             version: AtomicU64::new(version),
             writer: Mutex::new(Writer::default()),
             is_throttled: AtomicBool::new(false),
+            has_direct_files: AtomicBool::new(false),
+            flushed_bytes: AtomicU64::new(0),
             options: *options,
             commits,
             background_syncs,
@@ -372,18 +388,25 @@ impl FjallRows {
         StoreBatch::new(batch, self.data_key.clone()).durability(Some(PersistMode::Buffer))
     }
 
-    /// Returns the handles including those of the given buckets, and whether any of these had to be
-    /// created.
-    fn with_buckets(&self, buckets: impl Iterator<Item = u32>, version: u64) -> Result<(Arc<Keyspaces<Handle>>, bool)> {
+    /// Sets `has_direct_files` by the feature level among these rows, if they contain it.
+    fn note_level<'a>(&self, mut rows: impl Iterator<Item = (Keyspace, &'a [u8], Option<&'a [u8]>)>) {
+        let state = rows.find(|(keyspace, key, _)| *keyspace == Keyspace::Meta && *key == meta::STATE);
+        if let Some(state) = state.and_then(|(_, _, value)| codec::decode::<StateHeader>(value?).ok()) {
+            self.has_direct_files.store(state.feature_level >= DIRECT_FILES_LEVEL, Ordering::Relaxed);
+        }
+    }
+
+    /// Returns the handles, after creating those of the given buckets that are missing.
+    fn with_buckets(&self, buckets: impl Iterator<Item = u32>, version: u64) -> Result<Arc<Keyspaces<Handle>>> {
         let current = self.handles.read().clone();
         let missing: BTreeSet<u32> = buckets.filter(|bucket| !current.outcomes.contains_key(bucket)).collect();
         if missing.is_empty() {
-            return Ok((current, false));
+            return Ok(current);
         }
         check_bucket_count(current.outcomes.len() + missing.len())?;
         let mut handles = Keyspaces::clone(&current);
         for bucket in missing {
-            let name = bucket_name(bucket, version);
+            let name = bucket_name(bucket, version, self.has_direct_files.load(Ordering::Relaxed));
             let keyspace = self
                 .database
                 .keyspace(&name, || keyspace_options(&name, &self.options))
@@ -393,7 +416,7 @@ impl FjallRows {
         sync_dir(&self.dir.path.join(KEYSPACES))?;
         let handles = Arc::new(handles);
         *self.handles.write() = handles.clone();
-        Ok((handles, true))
+        Ok(handles)
     }
 
     fn delete_buckets(&self, buckets: &[u32]) -> Result<()> {
@@ -417,18 +440,18 @@ impl FjallRows {
         writer: &mut Writer,
         applied: u64,
         rows: usize,
-        buckets: impl Iterator<Item = u32>,
+        handles: &Keyspaces<Handle>,
         changes: impl Iterator<Item = RowChange<'a>>,
         dropped_buckets: &[u32],
     ) -> Result<()> {
         let version = applied + 1;
-        let (handles, mut list_changed) = self.with_buckets(buckets, version)?;
+        let mut list_changed = handles.outcomes.values().any(|handle| handle.created == version);
         let mut out = self.new_batch(rows + handles.outcomes.len() + 8);
         let Writer { key, value, .. } = writer;
         let mut bytes = 0;
         for change in changes {
             let Some(handle) = handles.get(change.keyspace) else { continue };
-            bytes += change.stored_key.len() + change.stored_value.map_or(0, <[u8]>::len);
+            bytes += change.bytes();
             let name = self.stored_key(change.keyspace, change.key());
             let keeps_key = matches!(name, Cow::Borrowed(_));
             match change.stored_value {
@@ -452,15 +475,15 @@ impl FjallRows {
             }
         }
         if list_changed {
-            put_bucket_list(&mut out, &handles, version);
+            put_bucket_list(&mut out, handles, version);
         }
-        put_markers(&mut out, &handles, Marker { version, previous: self.version.load(Ordering::Acquire) });
-        self.merge_overdue(writer, &handles);
+        put_markers(&mut out, handles, Marker { version, previous: self.version.load(Ordering::Acquire) });
+        self.merge_overdue(writer, handles)?;
         out.commit().map_err(|error| self.failed(error))?;
         self.version.store(version, Ordering::Release);
-        self.seal_overdue(writer, &handles)?;
+        self.seal_overdue(writer, handles)?;
         if !writer.merger.is_running() {
-            writer.reclaimer.after_commit(&self.database, &handles);
+            writer.reclaimer.after_commit(&self.database, handles);
         }
         if !dropped.is_empty() {
             self.delete_buckets(&dropped)?;
@@ -476,7 +499,7 @@ impl FjallRows {
     }
 
     fn commit_ingested(&self, out: StoreBatch, writer: &mut Writer, handles: &Keyspaces<Handle>) -> Result<()> {
-        self.merge_overdue(writer, handles);
+        self.merge_overdue(writer, handles)?;
         out.commit().map_err(|error| self.failed(error))?;
         self.seal_overdue(writer, handles)?;
         self.count_commit();
@@ -492,14 +515,15 @@ impl FjallRows {
         Ok(())
     }
 
-    fn merge_overdue(&self, writer: &mut Writer, handles: &Keyspaces<Handle>) {
+    fn merge_overdue(&self, writer: &mut Writer, handles: &Keyspaces<Handle>) -> Result<()> {
         let keyspaces = || handles.iter().map(|(_, handle)| &handle.keyspace);
         self.is_throttled.store(keyspaces().any(merging::may_halt), Ordering::Relaxed);
-        if !writer.merger.is_running() && keyspaces().any(merging::is_behind) {
-            // It may delete files only while none are merged.
-            std::mem::take(&mut writer.reclaimer).stop();
-            writer.merger.start(self.database.clone(), keyspaces().cloned().collect());
-        }
+        // It may delete files only while none are merged.
+        let stop_reclaimer = || std::mem::take(&mut writer.reclaimer).stop();
+        writer.merger.start_due(&self.database, keyspaces(), stop_reclaimer).map_err(|error| {
+            self.damage.suspect();
+            engine(error.into())
+        })
     }
 
     fn seal_overdue(&self, writer: &mut Writer, handles: &Keyspaces<Handle>) -> Result<()> {
@@ -560,14 +584,9 @@ impl Rows for FjallRows {
         }
         check_next(self.version.load(Ordering::Acquire), batch.applied())?;
         check_buckets(&batch)?;
-        self.write(
-            &mut writer,
-            batch.applied(),
-            batch.len(),
-            batch.buckets_written(),
-            batch.changes(),
-            &batch.dropped,
-        )?;
+        self.note_level(batch.changes().map(|change| (change.keyspace, change.key(), change.value())));
+        let handles = self.with_buckets(batch.buckets_written(), batch.applied() + 1)?;
+        self.write(&mut writer, batch.applied(), batch.len(), &handles, batch.changes(), &batch.dropped)?;
         let took_us = u64::try_from(started.elapsed().as_micros()).unwrap_or(u64::MAX);
         self.commit_longest_us.fetch_max(took_us, Ordering::Relaxed);
         Ok(())
@@ -600,7 +619,8 @@ impl Rows for FjallRows {
         }
         writer.ingesting = true;
         let buckets = rows.iter().filter_map(|(keyspace, _, _)| keyspace.bucket());
-        let (handles, _) = self.with_buckets(buckets, 0)?;
+        self.note_level(rows.iter().map(|(keyspace, key, value)| (*keyspace, &key[..], Some(&value[..]))));
+        let handles = self.with_buckets(buckets, 0)?;
         let mut out = self.new_batch(rows.len()).compressing();
         let Writer { key, value, .. } = &mut *writer;
         for (keyspace, name, bytes) in &rows {
@@ -630,7 +650,10 @@ impl Rows for FjallRows {
         let mut stats = RowStats {
             disk_bytes: self.database.disk_space().unwrap_or(0),
             journal_bytes: self.database.journal_disk_space().unwrap_or(0),
-            memtable_bytes: self.database.write_buffer_size(),
+            memtable_bytes: self
+                .database
+                .write_buffer_size()
+                .saturating_sub(self.flushed_bytes.load(Ordering::Relaxed)),
             flushes_waiting: self.database.outstanding_flushes() as u64,
             compactions: self.database.compactions_completed() as u64,
             compactions_running: self.database.active_compactions() as u64,
@@ -669,8 +692,13 @@ impl Base for FjallRows {
 
     fn commit_run(&self, run: &Run, applied: u64) -> Result<()> {
         let mut writer = self.writer.lock();
-        let buckets = run.keyspaces().filter_map(Keyspace::bucket);
-        self.write(&mut writer, applied, run.rows(), buckets, run.changes(), &[])
+        self.note_level(run.changes().map(|change| (change.keyspace, change.key(), change.value())));
+        // A restore can begin and drop more buckets in one run than may exist at a time.
+        let buckets = run.keyspaces().filter_map(Keyspace::bucket).filter(|bucket| !run.dropped.contains(bucket));
+        let handles = self.with_buckets(buckets, applied + 1)?;
+        let direct = self.write_direct_files(run, &handles)?;
+        let changes = run.changes().filter(|change| !change.is_new || !direct.contains(&change.keyspace));
+        self.write(&mut writer, applied, run.rows(), &handles, changes, &run.dropped)
     }
 }
 
@@ -700,8 +728,8 @@ fn open_database(dir: &Path, options: &RowOptions) -> fjall::Result<Database> {
         .open()
 }
 
-fn bucket_name(bucket: u32, created: u64) -> String {
-    format!("{BUCKET_PREFIX}{bucket}-{created}")
+fn bucket_name(bucket: u32, created: u64, is_tiered: bool) -> String {
+    format!("{BUCKET_PREFIX}{bucket}-{created}{}", if is_tiered { TIERED_SUFFIX } else { "" })
 }
 
 fn put(

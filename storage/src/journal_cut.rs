@@ -19,7 +19,7 @@
 //! end     03 ‖ xxh3 over all items u64 ‖ "FJL" 03
 //! ```
 //!
-//! Every batch of this crate contains a marker row. It gives the applied index at which the journal
+//! The batch of every commit contains a marker row. It gives the applied index at which the journal
 //! ends. It also contains the previous version, which reveals missing batches.
 //!
 //! The checksum does not cover the start of a batch. A wrong number of items makes the batch

@@ -16,7 +16,7 @@
 //! cover several log entries, so each marker also contains the previous version. This reveals a
 //! missing batch.
 //!
-//! No value in the store is longer than 2 KiB before its encryption. The store's journal is not
+//! No value in the store's journal is longer than 2 KiB before its encryption. The journal is not
 //! synced at every commit, so a power failure may leave a hole in it; if a single value spans the
 //! hole, fjall refuses to open the store. A value much smaller than a page cannot span it.
 //!
@@ -25,9 +25,9 @@
 
 use crate::error::{Error, Result};
 
-/// Maximum length of a row's value, in bytes. Values of 2 KiB or more are split inside the stores.
+/// Maximum length of a row's value, in bytes. Values of 2 KiB or more are split in the journal.
 pub const VALUE_BYTES_MAX: usize = 4 * 1024 * 1024;
-/// Maximum length of a value inside the store, in bytes.
+/// Maximum length of a value in the store's journal, in bytes.
 pub(crate) const STORED_BYTES_MAX: usize = 2048;
 
 pub(crate) const MARKER: &[u8] = &[0];

@@ -176,11 +176,11 @@ pub struct RowStats {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RowOptions {
     /// Size of the applied rows kept in memory before they are flushed to the store, in bytes. Rows
-    /// being flushed may use the same amount again. 0 writes every batch immediately. Default 32
+    /// being flushed may use the same amount again. 0 writes every batch immediately. Default 64
     /// MiB.
     pub overlay_bytes: usize,
-    /// Maximum time before applied rows in memory are flushed, in milliseconds. After a crash,
-    /// unflushed rows are applied again from the log. Default 2,000.
+    /// Time after which applied rows in memory are flushed unless they grow fast, in milliseconds.
+    /// After a crash, unflushed rows are applied again from the log. Default 2,000.
     pub overlay_ms: u64,
     /// Size of the block cache, in bytes. Single rows take up to a quarter more. Default 64 MiB.
     pub cache_bytes: u64,
@@ -201,7 +201,7 @@ pub struct RowOptions {
 impl Default for RowOptions {
     fn default() -> Self {
         RowOptions {
-            overlay_bytes: 32 * 1024 * 1024,
+            overlay_bytes: 64 * 1024 * 1024,
             overlay_ms: 2_000,
             cache_bytes: 64 * 1024 * 1024,
             memtable_bytes: 16 * 1024 * 1024,

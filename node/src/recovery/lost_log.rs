@@ -48,7 +48,7 @@ pub fn recover(args: &RecoverArgs, config: &Config, home: &FileDisk) -> anyhow::
 
     say(&format!(
         "the log is lost, and the rows have the shop as of {}\n\
-         missing is what the shop acknowledged after that: nothing after an orderly stop, a few seconds after a crash\n",
+         missing is what the shop acknowledged after that: nothing after an orderly stop, up to half a minute after a crash\n",
         Timestamp::clamped(rows.time_ms)
     ));
     ensure!(args.yes, "nothing was changed: repeat the command with --yes");

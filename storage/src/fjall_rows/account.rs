@@ -51,8 +51,8 @@ pub(super) fn account_for(database: &Database, journals: &journal_cut::Journals)
     };
     let mut outcomes = BTreeMap::new();
     for (bucket, created) in listed {
-        let name = bucket_name(bucket, created);
-        match take(&name)? {
+        let name = bucket_name(bucket, created, false);
+        match take(&name)?.or(take(&bucket_name(bucket, created, true))?) {
             Some(keyspace) => outcomes.insert(bucket, Handle::new(keyspace, created)),
             None => return lost(format!("keyspace {name} is missing")),
         };

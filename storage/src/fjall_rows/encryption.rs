@@ -20,6 +20,14 @@ fn stays_plain(key: &[u8], value: &[u8]) -> bool {
     key.starts_with(MARKER) || value == [WHOLE]
 }
 
+/// Returns a value as it is stored, without compressing it.
+pub(super) fn encrypted<'a>(data_key: Option<&DataKey>, key: &[u8], value: &'a [u8], out: &'a mut Vec<u8>) -> &'a [u8] {
+    let Some(data_key) = data_key.filter(|_| !stays_plain(key, value)) else { return value };
+    out.clear();
+    data_key.encrypt(key, value, out);
+    out
+}
+
 pub(super) fn decrypted<'a>(data_key: Option<&DataKey>, key: &[u8], stored: &'a [u8]) -> Result<Cow<'a, [u8]>> {
     let Some(data_key) = data_key.filter(|_| !stays_plain(key, stored)) else { return Ok(Cow::Borrowed(stored)) };
     let value = data_key.decrypt(key, stored)?;
@@ -42,7 +50,7 @@ fn compressed(value: &[u8]) -> Option<Vec<u8>> {
     (shorter.len() < value.len()).then_some(shorter)
 }
 
-/// The only way in which values enter a store.
+/// The only way in which values enter the journal of a store.
 pub(super) struct StoreBatch {
     batch: OwnedWriteBatch,
     data_key: Option<Arc<DataKey>>,
@@ -60,15 +68,10 @@ impl StoreBatch {
     }
 
     pub(super) fn insert(&mut self, keyspace: &Keyspace, key: &[u8], value: &[u8]) {
-        match &self.data_key {
-            Some(data_key) if !stays_plain(key, value) => {
-                let shorter = if self.compresses && is_head(key) { compressed(value) } else { None };
-                self.encrypted.clear();
-                data_key.encrypt(key, shorter.as_deref().unwrap_or(value), &mut self.encrypted);
-                self.batch.insert(keyspace, key, self.encrypted.as_slice());
-            }
-            _ => self.batch.insert(keyspace, key, value),
-        }
+        let compresses = self.compresses && self.data_key.is_some() && is_head(key);
+        let shorter = if compresses { compressed(value) } else { None };
+        let value = shorter.as_deref().unwrap_or(value);
+        self.batch.insert(keyspace, key, encrypted(self.data_key.as_deref(), key, value, &mut self.encrypted));
     }
 
     pub(super) fn remove(&mut self, keyspace: &Keyspace, key: &[u8]) {

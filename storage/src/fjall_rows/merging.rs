@@ -1,8 +1,9 @@
-//! Merges sorted files where fjall's worker falls behind.
+//! Merges the sorted files that fjall's worker leaves.
 //!
 //! fjall runs one compaction for each flush, on the fullest level. A large keyspace with random keys
 //! needs more, so flushed memtables collect. At 30 of them fjall halts the writer, and without a flush
-//! no compaction ends that (fjall 3.1, `check_write_halt`).
+//! no compaction ends that (fjall 3.1, `check_write_halt`). The worker never merges
+//! [tiers](super::tiers), and is not notified of [direct files](super::direct_files).
 
 use std::{
     sync::{
@@ -14,9 +15,12 @@ use std::{
 };
 
 use fjall::{Database, Keyspace};
-use lsm_tree::AbstractTree;
+use lsm_tree::{AbstractTree, SeqNo};
 
-use super::MERGED_MEMTABLES;
+use super::{
+    MERGED_MEMTABLES,
+    tiers::{self, TIER_LEVELS, is_tiered},
+};
 
 /// Maximum number of flushed memtables that are left to fjall's worker.
 const UNMERGED_MAX: usize = MERGED_MEMTABLES as usize * 3 / 2;
@@ -25,7 +29,7 @@ const SEALED_MAX: usize = 3;
 /// Pause after each attempt, which does nothing while the worker has the same files.
 const PAUSE: Duration = Duration::from_millis(5);
 
-pub(super) fn is_behind(keyspace: &Keyspace) -> bool {
+fn is_behind(keyspace: &Keyspace) -> bool {
     keyspace.tree.l0_run_count() > UNMERGED_MAX
 }
 
@@ -34,48 +38,116 @@ pub(super) fn may_halt(keyspace: &Keyspace) -> bool {
     is_behind(keyspace) || keyspace.tree.sealed_memtable_count() >= SEALED_MAX
 }
 
+/// One thread for the keyspaces with levels, and one for each tier, because a merge of the last may
+/// take a minute. Each runs only while it has work.
 #[derive(Default)]
 pub(super) struct Merger {
-    thread: Option<JoinHandle<()>>,
-    stop: Arc<AtomicBool>,
+    levels: MergeThread,
+    tiers: [MergeThread; TIER_LEVELS.len()],
 }
 
 impl Merger {
+    /// Whether the files of the feed may be changing.
     pub(super) fn is_running(&self) -> bool {
-        self.thread.as_ref().is_some_and(|thread| !thread.is_finished())
+        self.levels.is_running()
     }
 
-    /// Starts a thread that merges until no keyspace is behind. It needs all of them, because a halted
-    /// writer cannot start another.
-    pub(super) fn start(&mut self, database: Database, keyspaces: Vec<Keyspace>) {
-        let stop = Arc::clone(&self.stop);
-        let started = std::thread::Builder::new().name("rows-merge".into()).spawn(move || {
-            while !stop.load(Ordering::Acquire)
-                && let Some(last) = keyspaces.iter().max_by_key(|one| one.tree.l0_run_count())
-                && is_behind(last)
-            {
-                let unread_seqno = database.supervisor.snapshot_tracker.get_seqno_safe_to_gc();
-                if let Err(error) = last.tree.compact(last.config.compaction_strategy.clone(), unread_seqno) {
-                    // The worker meets a lasting error too, and stops the store.
-                    return warn(&error);
-                }
-                std::thread::sleep(PAUSE);
+    /// Starts the merges that are due, and calls `before_levels` before those that may touch the
+    /// feed. Each thread gets all of its keyspaces, because a halted writer cannot start another.
+    ///
+    /// # Errors
+    /// That of an earlier merge. Repeating it could fill the disk with unfinished files.
+    pub(super) fn start_due<'a>(
+        &mut self,
+        database: &Database,
+        keyspaces: impl Iterator<Item = &'a Keyspace>,
+        before_levels: impl FnOnce(),
+    ) -> lsm_tree::Result<()> {
+        let (buckets, levelled): (Vec<_>, Vec<_>) =
+            keyspaces.cloned().partition(|one| is_tiered(one.name().as_bytes()));
+        for (thread, level) in self.tiers.iter_mut().zip(TIER_LEVELS) {
+            if thread.is_free()? && buckets.iter().any(|bucket| tiers::is_due(bucket, level)) {
+                let buckets = buckets.clone();
+                thread.start(database, move |unread_seqno| {
+                    let Some(full) = buckets.iter().find(|bucket| tiers::is_due(bucket, level)) else {
+                        return Ok(false);
+                    };
+                    tiers::merge(full, level, unread_seqno).map(|()| true)
+                });
             }
-        });
-        self.thread = started.inspect_err(warn).ok();
+        }
+
+        if self.levels.is_free()? && levelled.iter().any(is_behind) {
+            before_levels();
+            let mut unsettled = None;
+            self.levels.start(database, move |unread_seqno| merge_level(&levelled, &mut unsettled, unread_seqno));
+        }
+        Ok(())
     }
 
     pub(super) fn stop(&mut self) {
-        self.stop.store(true, Ordering::Release);
-        if let Some(thread) = self.thread.take() {
-            // The panic hook has reported a panic of the thread.
-            thread.join().ok();
-        }
+        self.tiers.iter_mut().chain([&mut self.levels]).for_each(MergeThread::stop);
+    }
+
+    #[cfg(test)]
+    pub(super) fn wait(&mut self) {
+        self.tiers.iter_mut().chain([&mut self.levels]).for_each(|thread| thread.join().unwrap());
     }
 }
 
-fn warn(error: &impl std::fmt::Display) {
-    tracing::warn!(%error, "files of the rows not merged; retrying at the next commit");
+/// Merges once where most is waiting, or else where the last merge may have overfilled a level.
+/// Returns false if there is no such keyspace.
+fn merge_level(keyspaces: &[Keyspace], unsettled: &mut Option<usize>, unread_seqno: SeqNo) -> lsm_tree::Result<bool> {
+    let behind = (0..keyspaces.len()).filter(|at| is_behind(&keyspaces[*at]));
+    let Some(at) = behind.max_by_key(|at| keyspaces[*at].tree.l0_run_count()).or(*unsettled) else {
+        return Ok(false);
+    };
+    let keyspace = &keyspaces[at];
+    let before = keyspace.tree.current_version().id();
+    keyspace.tree.compact(keyspace.config.compaction_strategy.clone(), unread_seqno)?;
+    *unsettled = (keyspace.tree.current_version().id() != before).then_some(at);
+    Ok(true)
+}
+
+#[derive(Default)]
+struct MergeThread {
+    thread: Option<JoinHandle<lsm_tree::Result<()>>>,
+    stop: Arc<AtomicBool>,
+}
+
+impl MergeThread {
+    fn is_running(&self) -> bool {
+        self.thread.as_ref().is_some_and(|thread| !thread.is_finished())
+    }
+
+    fn is_free(&mut self) -> lsm_tree::Result<bool> {
+        if self.is_running() { Ok(false) } else { self.join().map(|()| true) }
+    }
+
+    /// Calls `step` until it returns false, with the sequence number below which no view reads.
+    fn start(&mut self, database: &Database, mut step: impl FnMut(SeqNo) -> lsm_tree::Result<bool> + Send + 'static) {
+        let stop = Arc::clone(&self.stop);
+        let database = database.clone();
+        let started = std::thread::Builder::new().name("rows-merge".into()).spawn(move || {
+            while !stop.load(Ordering::Acquire) && step(database.supervisor.snapshot_tracker.get_seqno_safe_to_gc())? {
+                std::thread::sleep(PAUSE);
+            }
+            Ok(())
+        });
+        let warn = |error: &_| tracing::warn!(%error, "files of the rows not merged; retrying at the next commit");
+        self.thread = started.inspect_err(warn).ok();
+    }
+
+    fn join(&mut self) -> lsm_tree::Result<()> {
+        // The panic hook has reported a panic of the thread.
+        self.thread.take().and_then(|thread| thread.join().ok()).unwrap_or(Ok(()))
+    }
+
+    fn stop(&mut self) {
+        self.stop.store(true, Ordering::Release);
+        // The next start repeats a merge that has failed.
+        self.join().ok();
+    }
 }
 
 #[cfg(test)]
@@ -115,9 +187,7 @@ mod tests {
             (0..ROWS).for_each(|row| batch.insert(Index, key(flush * ROWS + row), vec![7; 1_000]));
             rows.commit(batch).unwrap();
             throttles += u32::from(rows.is_throttled());
-            if let Some(thread) = rows.writer.lock().merger.thread.take() {
-                thread.join().unwrap();
-            }
+            rows.writer.lock().merger.wait();
             assert!(!is_behind(&index), "{} runs before flush {flush}", index.tree.l0_run_count());
             rows.flush(Index);
         }

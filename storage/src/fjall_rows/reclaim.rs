@@ -6,7 +6,8 @@
 //!
 //! Invariant: no read can tell whether a file was deleted. Its range has no row in the files
 //! themselves, whatever becomes of the journal, and none of its tombstones hides a remaining value.
-//! Files with a marker stay: they have the highest sequence number, after which fjall replays the journal.
+//! Files with a marker stay: fjall replays the journal after the highest sequence number of all
+//! files.
 
 use std::{
     sync::{
@@ -174,6 +175,8 @@ impl FeedSweep {
             self.database.persist(PersistMode::SyncAll)?;
             return Ok(empty);
         }
+        // Direct files are added without the worker, but under this lock.
+        let _no_new_files = self.feed.tree.get_flush_lock();
         for EmptyFile { id, covered } in empty {
             let files = self.files();
             if let Some(file) = files.iter().find(|file| file.id() == id)

@@ -25,6 +25,7 @@ use crate::{
     disk_keys::DiskKeys,
     error::{Error, Result},
     keyspaces::Keyspace,
+    meta::STATE,
     overlay::{Base, Run},
     rows::{RowStats, RowView, Rows},
     scrub::{STEP_ROWS, scrub_paced},
@@ -99,6 +100,8 @@ impl RewritableRows {
         };
 
         let store = FjallRows::create(dir, &old.options)?.encrypted_with(self.keys.current())?;
+        let state = old.get(Keyspace::Meta, STATE)?;
+        store.note_level([(Keyspace::Meta, STATE, state.as_deref())].into_iter());
         let mut copy = RowCopy { original: self, store, last: None, is_whole: false };
         *self.backlog.lock() = Some(Backlog::default());
         while !copy.is_whole {
@@ -164,7 +167,7 @@ impl RowCopy<'_> {
 
     fn write(&self, rows: &[CopiedRow]) -> Result<()> {
         let mut writer = self.store.writer.lock();
-        let (handles, _) = self.store.with_buckets(rows.iter().filter_map(|row| row.place.0.bucket()), 0)?;
+        let handles = self.store.with_buckets(rows.iter().filter_map(|row| row.place.0.bucket()), 0)?;
         let mut out = self.store.new_batch(rows.len()).compressing();
 
         let Writer { key, value, .. } = &mut *writer;
@@ -253,7 +256,7 @@ impl Base for RewritableRows {
 
     fn commit_run(&self, run: &Run, applied: u64) -> Result<()> {
         let mut backlog = self.backlog.lock();
-        queue(&mut backlog, run.changes(), &[]);
+        queue(&mut backlog, run.changes(), &run.dropped);
         self.store().commit_run(run, applied).inspect_err(|_| *backlog = None)
     }
 

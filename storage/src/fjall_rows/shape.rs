@@ -21,7 +21,7 @@ use fjall::{
 };
 use lsm_tree::{AbstractTree, Config, Guard, SeqNo, SequenceNumberCounter, config::CompressionPolicy};
 
-use super::{BUCKET_PREFIX, KEYSPACES, MEMTABLE_BYTES_MIN, MERGED_MEMTABLES};
+use super::{BUCKET_PREFIX, KEYSPACES, MEMTABLE_BYTES_MIN, MERGED_MEMTABLES, tiers::is_tiered};
 use crate::rows::RowOptions;
 
 const NAME: u8 = b'n';
@@ -37,6 +37,10 @@ pub(super) fn memtable_bytes(name: &[u8], options: &RowOptions) -> u64 {
 /// Size of a sorted file, in bytes. Each merge of flushed memtables rewrites the first level, which
 /// holds [`MERGED_MEMTABLES`] files. Those of the feed then move down without a further merge.
 fn table_bytes(name: &[u8]) -> u64 {
+    if is_tiered(name) {
+        // No level becomes full. The merges of tiers have their own size of files.
+        return 1 << 40;
+    }
     let mebibytes = if name == b"feed" { 8 } else { 16 };
     mebibytes * 1024 * 1024
 }
@@ -49,7 +53,8 @@ fn block_bytes(name: &[u8]) -> u32 {
 
 pub(super) fn keyspace_options(name: &str, options: &RowOptions) -> KeyspaceCreateOptions {
     let name = name.as_bytes();
-    let levels = Leveled::default().with_l0_threshold(MERGED_MEMTABLES).with_table_target_size(table_bytes(name));
+    let merged_files = if is_tiered(name) { u8::MAX } else { MERGED_MEMTABLES };
+    let levels = Leveled::default().with_l0_threshold(merged_files).with_table_target_size(table_bytes(name));
     let common = KeyspaceCreateOptions::default()
         .compaction_strategy(Arc::new(levels))
         .data_block_compression_policy(CompressionPolicy::all(CompressionType::Lz4))

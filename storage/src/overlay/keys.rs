@@ -26,7 +26,7 @@ use crate::{error::Result, keyspaces::Keyspace, rows::RowView};
 /// one.
 const LAYER_KEYS: u64 = 1 << 15;
 /// Maximum number of layers. They hold 134 million keys in 200 MB: six hours at 6,000 keys per
-/// second. Beyond that, the filter reports that any key may exist.
+/// second. Further keys join the last layer, whose false positives then grow.
 const LAYERS_MAX: usize = 12;
 /// Bits per key. The false positive rate is below 1% per layer.
 const KEY_BITS: u64 = 12;
@@ -68,9 +68,8 @@ impl Filter {
     fn insert(&self, head: KeyHead) {
         let keys = self.keys.load(Ordering::Relaxed);
         // Capacities double, so layers are full after 1, 3, 7 … times the first one's capacity.
-        let at = (keys / LAYER_KEYS + 1).ilog2() as usize;
-        let Some(layer) = self.layers.get(at) else { return };
-        let layer = layer.get_or_init(|| {
+        let at = ((keys / LAYER_KEYS + 1).ilog2() as usize).min(LAYERS_MAX - 1);
+        let layer = self.layers[at].get_or_init(|| {
             let words = (LAYER_KEYS << at) * KEY_BITS / 64;
             (0..words).map(|_| AtomicU64::new(0)).collect()
         });
@@ -89,8 +88,7 @@ impl Filter {
             let block = &layer[from..from + BLOCK_WORDS];
             block.iter().zip(masks).all(|(word, mask)| word.load(Ordering::Relaxed) & mask == mask)
         };
-        let is_over = || self.keys.load(Ordering::Relaxed) >= LAYER_KEYS * ((1 << LAYERS_MAX) - 1);
-        self.layers.iter().map_while(OnceLock::get).any(is_in) || is_over()
+        self.layers.iter().map_while(OnceLock::get).any(is_in)
     }
 }
 
@@ -223,10 +221,11 @@ mod tests {
     }
 
     #[test]
-    fn a_full_filter_denies_nothing() {
+    fn a_full_filter_still_holds_new_keys_and_denies_others() {
         let filter = Filter::default();
+        filter.layers.iter().for_each(|layer| layer.set((0..64).map(|_| AtomicU64::new(0)).collect()).unwrap());
         filter.keys.store(LAYER_KEYS * ((1 << LAYERS_MAX) - 1), Ordering::Relaxed);
         filter.insert(head(1));
-        assert!(filter.may_hold(head(1)) && filter.may_hold(head(2)));
+        assert!(filter.may_hold(head(1)) && !filter.may_hold(head(2)));
     }
 }

@@ -3,7 +3,7 @@
 //!
 //! The log on disk contains every applied entry, so rows need no journal of their own to survive a
 //! crash: entries after the store's applied index are applied again. A commit therefore only adds
-//! its batch to memory. Every few seconds, or when much has accumulated, all of it is written to
+//! its batch to memory. After a pause, or when much has accumulated, all of it is written to
 //! the store at once. Each row is written only in its latest state, so a row that changes often is
 //! written once per flush and not once per entry.
 //!
@@ -11,13 +11,14 @@
 //!   rows.
 //! - Runs are merged so that each is larger than the next newer one. This keeps the number of runs
 //!   that a read has to search small.
-//! - A flush freezes the runs, writes them to the store as one batch with the index of the last
+//! - A flush freezes the runs, commits them to the store at once with the index of the last
 //!   run, and publishes a view of the store that contains them. Only the thread that has just
 //!   written to the store takes a view of it; all readers share this view.
 //! - Frozen runs and newer runs each have a limit on their size in memory. A commit waits when both
 //!   are reached.
-//! - A batch that drops a bucket waits for a flush and is then written directly to the store,
-//!   because there a bucket is a set of files. Apply waits for this once in six hours.
+//! - Runs that grow fast are flushed only when they are large, so that the store can write much of
+//!   them as files.
+//! - A dropped bucket is hidden at once, and deleted by the next flush.
 
 mod cache;
 mod gaps;
@@ -29,7 +30,6 @@ mod tests;
 mod view;
 
 use std::{
-    collections::BTreeSet,
     sync::{
         Arc, OnceLock,
         atomic::{AtomicU64, Ordering},
@@ -56,9 +56,13 @@ use crate::{
 /// A newer run is merged into the next older one if it has at least 1/`MERGE_RATIO` of its rows.
 const MERGE_RATIO: usize = 2;
 
-/// A flush starts when this fraction (1/`FLUSHED_OF_BOUND`) of the memory limit is used. Commits
-/// can use the rest during the flush, and flushes are short enough not to delay clients noticeably.
-const FLUSHED_OF_BOUND: usize = 8;
+/// A flush starts when this fraction (1/`SPARE_OF_BOUND`) of the memory limit is left. Commits can
+/// use it until the flush has frozen the runs.
+const SPARE_OF_BOUND: usize = 8;
+
+/// A flush is put off while the runs grow fast enough to reach their limit within this number of
+/// [`RowOptions::overlay_ms`].
+const PAUSES_MAX: usize = 16;
 
 /// A store that can commit the changes of several batches at once.
 pub(crate) trait Base: Rows {
@@ -113,7 +117,6 @@ struct OverlayWriter {
     ingesting: bool,
     /// Most urgent request already sent to the flusher since the last flush.
     urgency: FlushUrgency,
-    buckets: BTreeSet<u32>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -136,8 +139,7 @@ impl<B: Base> Overlay<B> {
         let view: Arc<dyn RowView> = base.view()?.into();
         let version = base.next();
         let (keys, reader) = keys::of_store(&view);
-        let writer =
-            OverlayWriter { reader, ingesting: false, urgency: FlushUrgency::Nothing, buckets: buckets_of(&*view) };
+        let writer = OverlayWriter { reader, ingesting: false, urgency: FlushUrgency::Nothing };
         let state =
             OverlayState { base: StoreView::new(view, options), frozen: Vec::new(), active: Vec::new(), keys, version };
         let base_stats = Mutex::new(base.stats());
@@ -183,10 +185,6 @@ impl<B: Base> Drop for Overlay<B> {
     }
 }
 
-fn buckets_of(view: &dyn RowView) -> BTreeSet<u32> {
-    view.keyspaces().into_iter().filter_map(Keyspace::bucket).collect()
-}
-
 impl<B: Base> OverlayShared<B> {
     fn state(&self) -> Arc<OverlayState> {
         self.state.read().clone()
@@ -216,9 +214,12 @@ impl<B: Base> OverlayShared<B> {
             while signal.urgency == FlushUrgency::Nothing && !signal.stopping {
                 self.wake.wait(&mut signal);
             }
-            let until = Instant::now() + pause;
-            while signal.urgency < FlushUrgency::Much && !signal.stopping {
-                if self.wake.wait_until(&mut signal, until).timed_out() {
+            let mut bytes = 0;
+            for _ in 0..PAUSES_MAX {
+                let is_early = |signal: &mut FlushSignal| signal.urgency < FlushUrgency::Much && !signal.stopping;
+                let has_waited = self.wake.wait_while_for(&mut signal, is_early, pause).timed_out();
+                let before = std::mem::replace(&mut bytes, self.state().active_bytes());
+                if !has_waited || bytes < before + self.options.overlay_bytes / PAUSES_MAX {
                     break;
                 }
             }
@@ -339,7 +340,7 @@ impl<B: Base> OverlayShared<B> {
     }
 
     /// Adds the keys that a batch writes to the filters of their buckets, before readers can see
-    /// the batch. The caller holds `writer`.
+    /// the batch, and leaves out the buckets that it drops. The caller holds `writer`.
     fn note_keys(&self, batch: &Batch) -> Arc<Known> {
         let mut known = self.state().keys.clone();
         for bucket in batch.buckets_written() {
@@ -352,13 +353,15 @@ impl<B: Base> OverlayShared<B> {
                 keys.wrote(run::head_of(change.key()));
             }
         }
+        for bucket in &batch.dropped {
+            Arc::make_mut(&mut known).remove(bucket);
+        }
         known
     }
 
     /// Adds a batch to memory and publishes it.
     fn put(&self, writer: &mut OverlayWriter, batch: Batch) {
         let version = batch.applied() + 1;
-        writer.buckets.extend(batch.buckets_written());
         let keys = self.note_keys(&batch);
         let run = Arc::new(Run::of(batch));
         let mut bytes = 0;
@@ -378,43 +381,20 @@ impl<B: Base> OverlayShared<B> {
             next
         });
         self.version.store(version, Ordering::Release);
-        let much = self.options.overlay_bytes / FLUSHED_OF_BOUND;
+        let much = self.options.overlay_bytes - self.options.overlay_bytes / SPARE_OF_BOUND;
         self.tell(writer, if bytes >= much { FlushUrgency::Much } else { FlushUrgency::Some });
     }
 
-    /// Writes a batch directly to the store: one that drops buckets, or any batch if the overlay is
-    /// disabled.
+    /// Writes a batch directly to the store, if the overlay is disabled. The caller holds `writer`.
     fn put_through(&self, batch: Batch) -> Result<()> {
-        loop {
-            self.flush()?;
-            let _one = self.flushing.lock();
-            let mut writer = self.writer.lock();
-            if !self.state().active.is_empty() {
-                continue;
-            }
-            let applied = batch.applied();
-            let mut keys = self.note_keys(&batch);
-            if !batch.dropped.is_empty() {
-                Arc::make_mut(&mut keys).retain(|bucket, _| !batch.dropped.contains(bucket));
-            }
-            // Without an overlay every batch comes here, and the cache is not worth a copy of each.
-            let run = (self.options.overlay_bytes > 0).then(|| Run::of(batch.clone()));
-            let written = self.base.commit(batch).and_then(|()| self.base.view());
-            let view: Arc<dyn RowView> = match written {
-                Ok(view) => view.into(),
-                Err(error) => {
-                    let _ = self.failed.set(error.to_string());
-                    return Err(error);
-                }
-            };
-            writer.buckets = buckets_of(&*view);
-            let view = match run {
-                Some(run) => self.state().base.followed_by(view, &run),
-                None => StoreView::new(view, &self.options),
-            };
-            self.publish_base(view, keys, applied + 1);
-            return Ok(());
-        }
+        self.check_failed()?;
+        let version = batch.applied() + 1;
+        let keys = self.note_keys(&batch);
+        let written = self.base.commit(batch).and_then(|()| self.base.view());
+        let view = written.inspect_err(|error| drop(self.failed.set(error.to_string())))?;
+        // The cache of rows is not worth a copy of each batch, so it begins empty.
+        self.publish_base(StoreView::new(view.into(), &self.options), keys, version);
+        Ok(())
     }
 }
 
@@ -434,22 +414,27 @@ impl<B: Base> Rows for Overlay<B> {
     fn commit(&self, batch: Batch) -> Result<()> {
         let started = Instant::now();
         let shared = &*self.shared;
+        // In a run, the rows of a bucket that comes back could not be told from the dropped ones.
+        if batch.buckets_written().any(|bucket| shared.state().is_dropped(Keyspace::Outcomes(bucket))) {
+            shared.flush()?;
+        }
+        let is_direct = shared.options.overlay_bytes == 0;
+        let _one = is_direct.then(|| shared.flushing.lock());
         let mut writer = shared.writer.lock();
         if writer.ingesting {
             return Err(Error::OutOfOrder("commit during an ingest".into()));
         }
         check_next(shared.version.load(Ordering::Acquire), batch.applied())?;
         check_buckets(&batch)?;
-        let new_buckets = batch.buckets_written().filter(|bucket| !writer.buckets.contains(bucket)).count();
-        check_bucket_count(writer.buckets.len() + new_buckets)?;
-        if batch.dropped.is_empty() && shared.options.overlay_bytes > 0 {
+        let buckets = shared.state().keys.clone();
+        check_bucket_count(buckets.len() + batch.buckets_written().filter(|new| !buckets.contains_key(new)).count())?;
+        if is_direct {
+            shared.put_through(batch)?;
+        } else {
             shared.wait_for_room(&mut writer)?;
             shared.put(&mut writer, batch);
-            drop(writer);
-        } else {
-            drop(writer);
-            shared.put_through(batch)?;
         }
+        drop(writer);
         shared.commits.fetch_add(1, Ordering::Relaxed);
         let took_us = u64::try_from(started.elapsed().as_micros()).unwrap_or(u64::MAX);
         shared.commit_longest_us.fetch_max(took_us, Ordering::Relaxed);
@@ -484,7 +469,6 @@ impl<B: Base> Rows for Overlay<B> {
         self.shared.base.ingest_finish(applied)?;
         let base: Arc<dyn RowView> = self.shared.base.view()?.into();
         writer.ingesting = false;
-        writer.buckets = buckets_of(&*base);
         let (keys, reader) = keys::of_store(&base);
         writer.reader = reader;
         self.shared.publish_base(StoreView::new(base, &self.shared.options), keys, applied + 1);

@@ -46,6 +46,8 @@ pub(crate) struct Run {
     buffers: Vec<Arc<Vec<u8>>>,
     /// Sorted by keyspace.
     spaces: Vec<(Keyspace, Vec<RunSlot>)>,
+    /// The buckets that are dropped after the changes.
+    pub(crate) dropped: Vec<u32>,
     /// Approximate memory used by buffers and slots, in bytes.
     bytes: usize,
 }
@@ -73,7 +75,8 @@ pub(super) fn head_of(key: &[u8]) -> [u64; 3] {
 
 impl Run {
     /// Creates a run from one batch.
-    pub(crate) fn of(batch: Batch) -> Run {
+    pub(crate) fn of(mut batch: Batch) -> Run {
+        let dropped = std::mem::take(&mut batch.dropped);
         let (mut buffer, ops) = batch.into_parts();
         // The buffer was allocated with the size of the previous batch's, so release what is
         // unused.
@@ -100,7 +103,7 @@ impl Run {
             }
         }
         spaces.sort_unstable_by_key(|(keyspace, _)| *keyspace);
-        let mut run = Run { buffers: vec![Arc::new(buffer)], spaces: Vec::new(), bytes: 0 };
+        let mut run = Run { buffers: vec![Arc::new(buffer)], spaces: Vec::new(), dropped, bytes: 0 };
         for (_, slots) in &mut spaces {
             // The sort is stable, so the later of two changes to one key wins.
             slots.sort_by(|a, b| run.order(a, b));
@@ -118,10 +121,12 @@ impl Run {
         run
     }
 
-    /// Merges two runs. If both changed a key, the newer change wins.
+    /// Merges two runs. If both changed a key, the newer change wins. `newer` must not write to a
+    /// bucket that `older` drops.
     pub(crate) fn merge(older: &Run, newer: &Run) -> Run {
         let buffers: Vec<Arc<Vec<u8>>> = older.buffers.iter().chain(&newer.buffers).cloned().collect();
-        let mut run = Run { buffers, spaces: Vec::with_capacity(older.spaces.len().max(newer.spaces.len())), bytes: 0 };
+        let spaces = Vec::with_capacity(older.spaces.len().max(newer.spaces.len()));
+        let mut run = Run { buffers, spaces, dropped: [&older.dropped[..], &newer.dropped].concat(), bytes: 0 };
         let shift = older.buffers.len() as u32;
         let moved = |slot: &RunSlot| RunSlot { buffer: slot.buffer + shift, ..*slot };
         let (mut left, mut right) = (older.spaces.iter().peekable(), newer.spaces.iter().peekable());
@@ -199,6 +204,7 @@ impl Run {
         RowChange {
             keyspace,
             old_bytes: slot.old_bytes as usize,
+            is_new: slot.is_new,
             stored_key: &buffer[at..value_at],
             stored_value: (bytes != REMOVED).then(|| &buffer[value_at..value_at + 1 + bytes as usize]),
         }
@@ -241,7 +247,11 @@ impl Run {
 
     /// Returns all changes, sorted by keyspace and key.
     pub(crate) fn changes(&self) -> impl Iterator<Item = RowChange<'_>> {
-        self.spaces.iter().flat_map(|(keyspace, slots)| slots.iter().map(|slot| self.change(*keyspace, slot)))
+        self.keyspaces().flat_map(|keyspace| self.changes_of(keyspace))
+    }
+
+    pub(crate) fn changes_of(&self, keyspace: Keyspace) -> impl Iterator<Item = RowChange<'_>> {
+        self.slots(keyspace).iter().map(move |slot| self.change(keyspace, slot))
     }
 
     /// Returns the keyspaces that the run changes, in ascending order.

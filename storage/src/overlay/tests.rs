@@ -217,6 +217,37 @@ fn a_dropped_bucket_takes_what_is_not_written_yet_along() {
     assert!(!scene.rows.view().unwrap().keyspaces().contains(&Keyspace::Outcomes(7)));
     assert_eq!(before.get(Keyspace::Outcomes(7), b"key").unwrap(), Some(b"value".to_vec()));
     assert!(before.keyspaces().contains(&Keyspace::Outcomes(7)));
+    assert_eq!(scene.runs.load(Ordering::Acquire), 0, "apply has not waited for a flush");
+    scene.rows.sync().unwrap();
+    assert_eq!(scene.rows.shared.base.view().unwrap().keyspaces(), Keyspace::FIXED);
+}
+
+#[test]
+fn one_run_may_begin_and_drop_any_number_of_buckets() {
+    let scene = scene(1_000_000);
+    for bucket in 1..=2 * crate::rows::BUCKETS_MAX as u32 {
+        let mut batch = batch(bucket.into());
+        batch.insert(Keyspace::Outcomes(bucket), b"key", b"value");
+        batch.drop_bucket(bucket - 1, 0);
+        scene.rows.commit(batch).unwrap();
+    }
+    scene.rows.sync().unwrap();
+    assert_eq!(scene.rows.shared.base.view().unwrap().keyspaces().len(), Keyspace::FIXED.len() + 1);
+}
+
+#[test]
+fn a_run_that_stops_growing_is_flushed() {
+    let dir = tempfile::tempdir().unwrap();
+    let options = RowOptions { overlay_ms: 1, ..options(100_000) };
+    let rows = Overlay::new(FjallRows::create(&dir.path().join("rows"), &options).unwrap(), &options).unwrap();
+    let mut half = batch(1);
+    half.insert(Keyspace::Entity, b"key", [7; 50_000]);
+    rows.commit(half).unwrap();
+    let is_flushed = |_| {
+        std::thread::sleep(Duration::from_millis(10));
+        rows.shared.base.applied() == 1
+    };
+    assert!((0..6_000).any(is_flushed));
 }
 
 /// A batch that stores an outcome under each of these keys.

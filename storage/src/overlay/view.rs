@@ -35,6 +35,11 @@ impl OverlayState {
         self.active.iter().rev().chain(self.frozen.iter().rev()).map(|run| &**run)
     }
 
+    /// Whether a bucket is dropped, although the runs or the store still have its rows.
+    pub(super) fn is_dropped(&self, keyspace: Keyspace) -> bool {
+        keyspace.bucket().is_some_and(|bucket| self.runs().any(|run| run.dropped.contains(&bucket)))
+    }
+
     pub(super) fn get(&self, keyspace: Keyspace, key: &[u8]) -> Result<Option<Vec<u8>>> {
         let probe = Probe::new(key);
         if let Keyspace::Outcomes(bucket) = keyspace
@@ -84,7 +89,7 @@ impl RowView for OverlayView {
         to: Bound<&[u8]>,
         reverse: bool,
     ) -> Box<dyn Iterator<Item = Result<Row>> + 'a> {
-        if range_is_empty(&owned(from), &owned(to)) {
+        if range_is_empty(&owned(from), &owned(to)) || self.0.is_dropped(keyspace) {
             return Box::new(std::iter::empty());
         }
         let base = self.0.base.scan(keyspace, from, to, reverse);
@@ -103,7 +108,7 @@ impl RowView for OverlayView {
     fn keyspaces(&self) -> Vec<Keyspace> {
         let all: BTreeSet<Keyspace> =
             self.0.base.keyspaces().into_iter().chain(self.0.runs().flat_map(Run::keyspaces)).collect();
-        all.into_iter().collect()
+        all.into_iter().filter(|keyspace| !self.0.is_dropped(*keyspace)).collect()
     }
 }
 
