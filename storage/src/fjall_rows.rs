@@ -385,7 +385,10 @@ impl FjallRows {
 
     fn new_batch(&self, rows: usize) -> StoreBatch {
         let batch = OwnedWriteBatch::with_capacity(self.database.clone(), rows);
-        StoreBatch::new(batch, self.data_key.clone()).durability(Some(PersistMode::Buffer))
+        let mut out = StoreBatch::new(batch, self.data_key.clone()).durability(Some(PersistMode::Buffer));
+        // A compressed row of an encrypted store must be short.
+        out.keeps_events_whole = self.data_key.is_none() && self.has_direct_files.load(Ordering::Relaxed);
+        out
     }
 
     /// Sets `has_direct_files` by the feature level among these rows, if they contain it.
@@ -715,8 +718,7 @@ impl Drop for FjallRows {
 fn open_database(dir: &Path, options: &RowOptions) -> fjall::Result<Database> {
     Database::builder(dir)
         .cache_size(options.cache_bytes)
-        // Values are split far below fjall's threshold for compression, and our journal reader
-        // expects uncompressed values.
+        // Our journal reader expects uncompressed values.
         .journal_compression(CompressionType::None)
         .manual_journal_persist(true)
         // With more, each flush asks for several compactions, which one of the workers only puts back.
@@ -741,8 +743,9 @@ fn put(
     key: &mut Vec<u8>,
     value: &mut Vec<u8>,
 ) {
-    out.insert(&handle.keyspace, row_format::row_key(name, key), row_format::head(bytes, value));
-    let parts = row_format::continuations(bytes.len());
+    let is_whole = out.keeps_events_whole && handle.keyspace.name().as_bytes() == b"feed";
+    let parts = if is_whole { 0 } else { row_format::continuations(bytes.len()) };
+    out.insert(&handle.keyspace, row_format::row_key(name, key), row_format::head(bytes, parts, value));
     for part in 0..parts {
         out.insert(
             &handle.keyspace,

@@ -16,18 +16,17 @@
 //! cover several log entries, so each marker also contains the previous version. This reveals a
 //! missing batch.
 //!
-//! No value in the store's journal is longer than 2 KiB before its encryption. The journal is not
-//! synced at every commit, so a power failure may leave a hole in it; if a single value spans the
-//! hole, fjall refuses to open the store. A value much smaller than a page cannot span it.
+//! Values of 2 KiB or more are split, so that the blocks of files stay small. From feature level
+//! 10, events and the rows of direct files may be whole at any length.
 //!
 //! Different rows never share a continuation key: the part number has a fixed length, so equal
 //! continuation keys contain equal row keys.
 
 use crate::error::{Error, Result};
 
-/// Maximum length of a row's value, in bytes. Values of 2 KiB or more are split in the journal.
+/// Maximum length of a row's value, in bytes.
 pub const VALUE_BYTES_MAX: usize = 4 * 1024 * 1024;
-/// Maximum length of a value in the store's journal, in bytes.
+/// Maximum length of a part of a split value, in bytes.
 pub(crate) const STORED_BYTES_MAX: usize = 2048;
 
 pub(crate) const MARKER: &[u8] = &[0];
@@ -75,9 +74,9 @@ pub(crate) fn continuation_key<'a>(key: &[u8], part: u16, out: &'a mut Vec<u8>) 
 }
 
 /// Writes the value that is stored under a row's key into `out`: all of it, or its first part.
-pub(crate) fn head<'a>(value: &[u8], out: &'a mut Vec<u8>) -> &'a [u8] {
+pub(crate) fn head<'a>(value: &[u8], continuations: u16, out: &'a mut Vec<u8>) -> &'a [u8] {
     out.clear();
-    if value.len() < STORED_BYTES_MAX {
+    if continuations == 0 {
         out.push(WHOLE);
         out.extend_from_slice(value);
     } else {
@@ -178,7 +177,7 @@ mod tests {
     fn store(key: &[u8], value: &[u8]) -> BTreeMap<Vec<u8>, Vec<u8>> {
         let (mut k, mut v) = (Vec::new(), Vec::new());
         let mut stored = BTreeMap::new();
-        stored.insert(row_key(key, &mut k).to_vec(), head(value, &mut v).to_vec());
+        stored.insert(row_key(key, &mut k).to_vec(), head(value, continuations(value.len()), &mut v).to_vec());
         for part in 0..continuations(value.len()) {
             stored.insert(continuation_key(key, part, &mut k).to_vec(), continuation(value, part).to_vec());
         }

@@ -79,7 +79,6 @@ impl FjallRows {
         let mut file = tree.ingestion()?;
         let mut scratch = Vec::new();
         for row in rows {
-            // Only the journal needs long values to be split.
             let value = row.stored_value.expect("a run drops a row that it inserts and removes");
             file.write(row.stored_key, encrypted(self.data_key.as_deref(), row.stored_key, value, &mut scratch))?;
         }

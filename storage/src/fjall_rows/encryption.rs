@@ -55,12 +55,15 @@ pub(super) struct StoreBatch {
     batch: OwnedWriteBatch,
     data_key: Option<Arc<DataKey>>,
     compresses: bool,
+    /// Continuations sort after all rows. A file of the feed with both would overlap every later
+    /// one, which then could not move down a level without a merge.
+    pub(super) keeps_events_whole: bool,
     encrypted: Vec<u8>,
 }
 
 impl StoreBatch {
     pub(super) fn new(batch: OwnedWriteBatch, data_key: Option<Arc<DataKey>>) -> Self {
-        Self { batch, data_key, compresses: false, encrypted: Vec::new() }
+        Self { batch, data_key, compresses: false, keeps_events_whole: false, encrypted: Vec::new() }
     }
 
     pub(super) fn compressing(self) -> Self {

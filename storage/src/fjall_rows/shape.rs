@@ -34,20 +34,23 @@ pub(super) fn memtable_bytes(name: &[u8], options: &RowOptions) -> u64 {
     bytes.max(MEMTABLE_BYTES_MIN)
 }
 
-/// Size of a sorted file, in bytes. Each merge of flushed memtables rewrites the first level, which
-/// holds [`MERGED_MEMTABLES`] files. Those of the feed then move down without a further merge.
+/// Size of a sorted file, in bytes. Each merge of new files rewrites the first level, which holds
+/// [`MERGED_MEMTABLES`] files. That of the feed is smaller than one such merge, so its files move
+/// down at once, and without a further merge.
 fn table_bytes(name: &[u8]) -> u64 {
-    if is_tiered(name) {
+    let mebibytes = match name {
         // No level becomes full. The merges of tiers have their own size of files.
-        return 1 << 40;
-    }
-    let mebibytes = if name == b"feed" { 8 } else { 16 };
+        _ if is_tiered(name) => 1 << 20,
+        b"feed" => 5,
+        b"entity" => 8,
+        _ => 16,
+    };
     mebibytes * 1024 * 1024
 }
 
 /// Size of a block, in bytes. Large ones compress better, but slow down the read of a single row.
 fn block_bytes(name: &[u8]) -> u32 {
-    let kibibytes = if matches!(name, b"entity" | b"index" | b"meta") { 4 } else { 16 };
+    let kibibytes = if matches!(name, b"entity" | b"index" | b"meta") { 4 } else { 32 };
     kibibytes * 1024
 }
 

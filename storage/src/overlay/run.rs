@@ -78,10 +78,10 @@ impl Run {
     pub(crate) fn of(mut batch: Batch) -> Run {
         let dropped = std::mem::take(&mut batch.dropped);
         let (mut buffer, ops) = batch.into_parts();
-        // The buffer was allocated with the size of the previous batch's, so release what is
-        // unused.
-        if buffer.capacity() > 2 * buffer.len() {
-            buffer.shrink_to_fit();
+        // The buffer began with the size of the previous batch's. The allocator would not shrink it
+        // by less than half, so it is copied.
+        if buffer.capacity() > buffer.len() + buffer.len() / 8 {
+            buffer = buffer.to_vec();
         }
         let mut spaces: Vec<(Keyspace, Vec<RunSlot>)> = Vec::with_capacity(6);
         for op in &ops {

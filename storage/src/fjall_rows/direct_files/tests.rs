@@ -1,6 +1,6 @@
 //! The comments name the reports of other stores from which a test is taken.
 
-use std::{fs, path::PathBuf, sync::Arc};
+use std::{fs, os::unix::fs::FileExt, path::PathBuf, sync::Arc};
 
 use tempfile::TempDir;
 
@@ -17,12 +17,13 @@ use crate::{
     journal_cut::{batch_ends, journal_files},
     meta::{self, StateHeader},
     overlay::Base,
+    row_format::CONTINUATION,
     scrub::scrub,
 };
 
 const BUCKET: Keyspace = Keyspace::Outcomes(1);
 const ROWS: u64 = 20;
-/// Long enough to be split in the journal.
+/// Longer than a page, and than the parts of a split value.
 const EVENT: [u8; 5_000] = [7; 5_000];
 
 struct Store {
@@ -179,6 +180,35 @@ fn a_batch_that_a_power_failure_cuts_off_takes_its_files_along() {
 
     let rows = FjallRows::open(&store.path(), &options(), &store.keys, 1).unwrap().unwrap();
     assert_eq!((rows.applied(), scrub(&*rows.view().unwrap()).unwrap().digest), (1, store.digest));
+}
+
+#[test]
+fn a_hole_inside_a_whole_event_cuts_the_journal_before_its_batch() {
+    let mut store = Store::new();
+    let end = store.journal_bytes();
+    let mut batch = Batch::new(2);
+    batch.insert(Keyspace::Feed, b"long", [7; 50_000]);
+    store.rows().commit(batch).unwrap();
+    assert!(store.keyspace(Keyspace::Feed).prefix([CONTINUATION]).next().is_none());
+    store.rows = None;
+    let journal = fs::OpenOptions::new().write(true).open(store.path().join("0.jnl")).unwrap();
+    journal.write_all_at(&[0; 4_096], end + 20_000).unwrap();
+
+    let rows = FjallRows::open(&store.path(), &options(), &store.keys, 1).unwrap().unwrap();
+    assert_eq!((rows.applied(), scrub(&*rows.view().unwrap()).unwrap().digest), (1, store.digest));
+}
+
+#[test]
+fn an_event_that_an_earlier_level_has_split_is_replaced_without_leftovers() {
+    let mut store = Store::with(DIRECT_FILES_LEVEL - 1, DiskKeys::default());
+    let parts = |store: &Store| store.keyspace(Keyspace::Feed).prefix([CONTINUATION]).count();
+    let before = parts(&store);
+    store.level = DIRECT_FILES_LEVEL;
+    let mut batch = store.sale(BUCKET);
+    batch.replace(Keyspace::Feed, ROWS.to_be_bytes(), &EVENT, [8; 9_000]);
+    store.commit(batch);
+    store.restart();
+    assert_eq!(before - parts(&store), 2);
 }
 
 #[test]
