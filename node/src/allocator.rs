@@ -1,11 +1,11 @@
 //! The allocator of the process: mimalloc, configured to keep freed memory for a while.
 //!
-//! Rows move from memory to the store every two seconds, and the freed memory is needed again two
-//! seconds later. By default mimalloc returns it to the kernel after 10 ms, which then clears each
+//! Rows move from memory to the store every few seconds, and the freed memory is needed again
+//! right after. By default mimalloc returns it to the kernel after 10 ms, which then clears each
 //! page before it is used again: 5 % of a busy node's time. Keeping it for [`KEPT_MS`] makes an
 //! order 7 to 11 % cheaper. Imports, exports and backups free far more than they need again, so
-//! memory is returned at once during an import or a backup, and while the node is not busy. Storing
-//! or removing the file of an import does not make it busy.
+//! memory is returned at once during an import or a backup, near the node's budget, and while the
+//! node is not busy. Storing or removing the file of an import does not make it busy.
 //!
 //! This is the only unsafe code of the crate.
 #![allow(unsafe_code)]
@@ -20,6 +20,8 @@ use agora_actors::{JobResult, ReadView};
 use agora_api::{ApiState, Import, is_backing_up};
 use agora_domain::{Change, catalogue::ImportPart, document::DocumentBody};
 use mimalloc::MiMalloc;
+
+use crate::memory::MemoryBudget;
 
 /// Orders make many small allocations that are freed on another thread. This allocator is designed
 /// for that.
@@ -78,15 +80,15 @@ const BUSY_ENTRIES_MIN: u64 = 10;
 const SAMPLED_EVENTS: usize = 16;
 
 /// Starts the job that sets how long freed memory is kept, unless `MIMALLOC_PURGE_DELAY` is set.
-pub fn start(api: &ApiState) {
+pub fn start(api: &ApiState, budget: MemoryBudget) {
     if std::env::var_os("MIMALLOC_PURGE_DELAY").is_none() {
         let own = api.clone();
         let may_use_huge_pages = may_use_huge_pages();
-        api.shop.start_node_job("allocator", move || follow_load(own.clone(), may_use_huge_pages));
+        api.shop.start_node_job("allocator", move || follow_load(own.clone(), budget, may_use_huge_pages));
     }
 }
 
-async fn follow_load(api: ApiState, may_use_huge_pages: bool) -> JobResult {
+async fn follow_load(api: ApiState, budget: MemoryBudget, may_use_huge_pages: bool) -> JobResult {
     let (mut index, mut is_busy) = (0, false);
     loop {
         is_busy = api.shop.read_local().is_ok_and(|view| {
@@ -94,6 +96,7 @@ async fn follow_load(api: ApiState, may_use_huge_pages: bool) -> JobResult {
             index.saturating_sub(before) >= BUSY_ENTRIES_MIN
                 && view.document_ids::<Import>(Import::OPEN, None, false).next().is_none()
                 && !is_backing_up(&api)
+                && !budget.is_tight()
                 && (is_busy || !writes_file(&view, before))
         });
         keep_freed_memory(if is_busy { KEPT_MS } else { 0 });

@@ -18,6 +18,7 @@ mod examples;
 mod import;
 mod joining;
 mod logs;
+mod memory;
 mod operation;
 mod recovery;
 mod rehearsal;

@@ -30,6 +30,7 @@ use crate::{
     cli::StartArgs,
     config::Config,
     logs,
+    memory::MemoryBudget,
     operation::keys,
     recovery::backup,
     rehearsal,
@@ -118,7 +119,7 @@ pub fn run_embedded(config: &Config) -> anyhow::Result<()> {
         let shop = Shop::start(world, raft_config(config), boot(config), shop_config(config)).await?;
         let state = agora_api::start(shop.clone(), api_config(config)?);
         state.tables.prepare();
-        allocator::start(&state);
+        allocator::start(&state, MemoryBudget::of(config));
         agora_api::start_alerts(&state, config.data_dir.join("alerts.json"));
         tokio::spawn(agora_api::serve(ports.listen()?, state, Box::pin(std::future::pending())));
         Err(anyhow!("node {} must stop: {}", config.node_id, shop.cluster().fatal().await))
@@ -205,7 +206,7 @@ async fn serve(
     let state = agora_api::start(shop.clone(), settings);
     state.tables.prepare();
     rehearsal::start(&state, config, allocator::may_use_huge_pages());
-    allocator::start(&state);
+    allocator::start(&state, MemoryBudget::of(config));
     agora_api::start_alerts(&state, config.data_dir.join("alerts.json"));
     agora_api::start_disk_rewrites(&state, config.storage.policy).context("cannot start a thread")?;
     agora_api::set_cdn(&state, config.operation.cdn.as_deref());
@@ -417,6 +418,7 @@ fn raft_config(config: &Config) -> RaftConfig {
         entry_bytes_max: config.raft.entry_bytes_max,
         entries_in_flight_max: config.raft.entries_in_flight_max,
         log_bytes_max: config.raft.log_bytes_max,
+        log_cache_bytes_max: MemoryBudget::of(config).shrunk(RaftConfig::default().log_cache_bytes_max as u64) as usize,
         snapshot_log_bytes: config.raft.snapshot_log_bytes,
         free_bytes_min: config.storage.free_bytes_min,
         free_bytes_warning: config.storage.free_bytes_warning,
@@ -430,12 +432,13 @@ fn raft_config(config: &Config) -> RaftConfig {
 }
 
 fn shop_config(config: &Config) -> ShopConfig {
+    let budget = MemoryBudget::of(config);
     ShopConfig {
         order_ttl_ms: config.shop.order_ttl_ms,
         settings: config.shop.general.clone(),
-        live_entities_max: config.shop.live_entities_max,
+        live_entities_max: budget.fitted("shop.live_entities_max", config.shop.live_entities_max as u64) as usize,
         hosts: config.shop.hosts,
-        admission_max: config.shop.admission_max,
+        admission_max: budget.fitted("shop.admission_max", config.shop.admission_max),
         // In a copy, no order expires and nothing else becomes due.
         timer_tick_ms: if config.backup.is_copy { u32::MAX.into() } else { config.shop.timer_tick_ms },
     }
@@ -443,13 +446,19 @@ fn shop_config(config: &Config) -> ShopConfig {
 
 /// Returns the storage options from the configuration.
 pub fn row_options(config: &Config) -> RowOptions {
+    /// The events of a full overlay make a file as large as that of a memtable.
+    const OVERLAY_MEMTABLES: u64 = 4;
     // All nodes write the same rows. With equal memtables, they would all merge their files at once.
     let percent = [100, 92, 85][(config.node_id % 3) as usize];
     let staggered = |bytes: u64| bytes * percent / 100;
+    let budget = MemoryBudget::of(config);
+    let memtable_bytes = budget.fitted("storage.memtable_bytes", config.storage.memtable_bytes);
+    let overlay_bytes = (OVERLAY_MEMTABLES * memtable_bytes).min(RowOptions::default().overlay_bytes as u64);
     RowOptions {
-        cache_bytes: config.storage.cache_bytes,
-        memtable_bytes: staggered(config.storage.memtable_bytes),
-        outcomes_memtable_bytes: staggered(RowOptions::default().outcomes_memtable_bytes),
+        overlay_bytes: staggered(overlay_bytes) as usize,
+        cache_bytes: budget.fitted("storage.cache_bytes", config.storage.cache_bytes),
+        memtable_bytes: staggered(memtable_bytes),
+        outcomes_memtable_bytes: staggered(budget.shrunk(RowOptions::default().outcomes_memtable_bytes)),
         journal_bytes_max: config.storage.journal_bytes_max,
         ..RowOptions::default()
     }
@@ -501,6 +510,8 @@ mod tests {
         let config = config();
         assert_eq!(row_options(&Config { node_id: 3, ..self::config() }), RowOptions::default());
         assert_eq!(row_options(&config).memtable_bytes, RowOptions::default().memtable_bytes * 85 / 100);
+        let small = row_options(&Config { node_id: 3, memory_bytes: 450 << 20, ..self::config() });
+        assert_eq!((small.overlay_bytes, small.cache_bytes, small.memtable_bytes), (32 << 20, 32 << 20, 8 << 20));
         let (ours, theirs) = (raft_config(&config), RaftConfig::default());
         assert_eq!(
             (ours.heartbeat_ms, ours.election_min_ms, ours.election_max_ms, ours.entry_count_max, ours.entry_bytes_max),

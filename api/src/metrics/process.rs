@@ -96,7 +96,8 @@ pub fn free_memory_bytes(root: &Path) -> Option<f64> {
     of_groups.chain(of_host).reduce(f64::min)
 }
 
-fn memory_limit(root: &Path) -> Option<f64> {
+/// Returns the memory that the host and the control groups allow, in bytes.
+pub fn memory_limit(root: &Path) -> Option<f64> {
     let of_groups = groups(root, "memory").into_iter().filter_map(|dir| group_memory_limit(&dir));
     let of_host = named(&read(root, "proc/meminfo"), "MemTotal:").map(|kibibytes| kibibytes * 1_024.0);
     // Version 1 writes the absence of a limit as a number near 2^63.

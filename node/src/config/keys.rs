@@ -159,6 +159,16 @@ const KEYS: &[Key] = &[
         "threads",
         "Threads that answer requests. Log, apply and agreement have threads of their own.",
     ),
+    number(
+        "node",
+        "memory_bytes",
+        0,
+        0,
+        64 * 1024 * GIB,
+        "bytes",
+        "Memory that this node should stay within; 0 means all that the host or its control group allows. Below 1 GB, \
+         the default sizes of caches and queues shrink with it.",
+    ),
     key(
         "cluster",
         "name",
@@ -547,7 +557,8 @@ const KEYS: &[Key] = &[
         MIB,
         4 * GIB,
         "bytes",
-        "Rows gathered in memory before they are written as a sorted file, per keyspace.",
+        "Rows gathered in memory before they are written as a sorted file, per keyspace. Before that, up to four times \
+         as much waits for all keyspaces together, at most 64 MiB.",
     ),
     number(
         "storage",

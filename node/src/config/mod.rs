@@ -98,6 +98,8 @@ pub struct Config {
     pub data_dir: PathBuf,
     /// Number of threads that process requests.
     pub worker_threads: usize,
+    /// 0 stands for the limit of the host or the control group.
+    pub memory_bytes: u64,
     /// Name of the cluster.
     pub cluster: String,
     /// Identity of the cluster's history.
@@ -413,6 +415,7 @@ fn validate(path: &Path, reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Op
     let node_id = reader.number("node", "id");
     let data_dir = data_dir(reader);
     let worker_threads = reader.size("node", "worker_threads");
+    let memory_bytes = reader.number("node", "memory_bytes");
     let cluster = cluster_name(reader);
     let lineage = lineage(reader);
     let members = members(reader);
@@ -491,6 +494,7 @@ fn validate(path: &Path, reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Op
         node_id: node_id?,
         data_dir,
         worker_threads: worker_threads?,
+        memory_bytes: memory_bytes?,
         cluster: cluster?,
         lineage: lineage?,
         members: members?,

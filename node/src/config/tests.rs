@@ -589,6 +589,7 @@ fn a_rollback_to_0_8_allows_its_keys_and_fetched_secrets() {
         "limits.proxy_protocol",
         "media.credentials",
         "media.credentials_url",
+        "node.memory_bytes",
         "outbound.ca",
         "outbound.hmrc_client_id",
         "outbound.hmrc_client_secret",
@@ -604,8 +605,8 @@ fn a_rollback_to_0_8_allows_its_keys_and_fetched_secrets() {
     ];
     let refused = newer.map(|key| format!("release 0.8 does not know {key}: remove it"));
     assert_eq!(problems("0.8", &deploy_file().1), refused, "the keys that are newer than 0.8");
-    let refused =
-        ["http.failover", "outbound.time_witness"].map(|key| format!("release 0.9 does not know {key}: remove it"));
+    let refused = ["http.failover", "node.memory_bytes", "outbound.time_witness"]
+        .map(|key| format!("release 0.9 does not know {key}: remove it"));
     assert_eq!(problems("0.9", &deploy_file().1), refused, "the keys that are newer than 0.9");
     assert_eq!(
         problems("0.8", "[later]\n[limits]\nproxies = ''\nendpoints = ''\nlater = 1\n"),
