@@ -557,8 +557,8 @@ const KEYS: &[Key] = &[
         MIB,
         4 * GIB,
         "bytes",
-        "Rows gathered in memory before they are written as a sorted file, per keyspace. Before that, up to four times \
-         as much waits for all keyspaces together, at most 64 MiB.",
+        "Rows gathered in memory before they are written as a sorted file, per keyspace. Applied rows first wait in \
+         one buffer of four times this size, at most 64 MiB.",
     ),
     number(
         "storage",

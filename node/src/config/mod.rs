@@ -98,7 +98,7 @@ pub struct Config {
     pub data_dir: PathBuf,
     /// Number of threads that process requests.
     pub worker_threads: usize,
-    /// 0 stands for the limit of the host or the control group.
+    /// Memory budget, in bytes; 0 means the limit of the host or the control group.
     pub memory_bytes: u64,
     /// Name of the cluster.
     pub cluster: String,
