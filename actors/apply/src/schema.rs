@@ -42,8 +42,8 @@ pub const MOVEMENTS: u8 = 3;
 
 /// Number of movements in one row of [`MOVEMENTS`].
 pub const MOVES_MAX: usize = 16;
-/// Approximate maximum size of the facts in one row of the feed, in bytes. The store splits rows
-/// that are longer than 2 KiB.
+/// Approximate maximum size of the facts in one row of the feed, in bytes. Before feature level 10,
+/// and when encrypted, the store splits rows that are longer than 2 KiB.
 pub const FACTS_BYTES_MAX: usize = 1_900;
 /// (expiry in ms, order) → nothing: the orders that are CREATED, sorted by the log time at which
 /// they expire.

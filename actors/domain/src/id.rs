@@ -330,7 +330,7 @@ pub mod as_text {
     use serde::{Deserializer, Serializer};
 
     use super::PrefixedId;
-    use crate::json_text::parse_text;
+    use crate::text_parser::parse_text;
 
     /// # Errors
     /// Those of the serializer.

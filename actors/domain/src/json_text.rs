@@ -1,44 +1,14 @@
 //! Text forms for documents, of values whose own serialization is that of rows.
 
-use std::fmt::{self, Display, Formatter};
-
-use serde::{
-    Deserializer,
-    de::{Error, Visitor},
-};
-
 /// For `skip_serializing_if` of a field that was added to a released kind.
 pub fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
 
-/// Parses a string without the copy that reading a `String` would make.
-pub(crate) fn parse_text<'de, D: Deserializer<'de>, T, E: Display>(
-    deserializer: D,
-    parse: fn(&str) -> Result<T, E>,
-) -> Result<T, D::Error> {
-    deserializer.deserialize_str(TextParser(parse))?.map_err(D::Error::custom)
-}
-
-struct TextParser<T, E>(fn(&str) -> Result<T, E>);
-
-impl<T, E> Visitor<'_> for TextParser<T, E> {
-    type Value = Result<T, E>;
-
-    fn expecting(&self, formatter: &mut Formatter<'_>) -> fmt::Result {
-        formatter.write_str("a string")
-    }
-
-    fn visit_str<F: Error>(self, text: &str) -> Result<Self::Value, F> {
-        Ok(self.0(text))
-    }
-}
-
 pub mod currency_text {
     use serde::{Deserializer, Serializer};
 
-    use super::parse_text;
-    use crate::money::Currency;
+    use crate::{money::Currency, text_parser::parse_text};
 
     pub fn serialize<S: Serializer>(currency: &Currency, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.collect_str(currency)

@@ -66,6 +66,7 @@ pub mod shop;
 pub mod simplified;
 pub mod sku;
 pub mod stock;
+mod text_parser;
 pub mod time;
 pub mod time_leaps;
 pub mod time_returns;

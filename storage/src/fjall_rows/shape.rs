@@ -35,8 +35,8 @@ pub(super) fn memtable_bytes(name: &[u8], options: &RowOptions) -> u64 {
 }
 
 /// Size of a sorted file, in bytes. Each merge of new files rewrites the first level, which holds
-/// [`MERGED_MEMTABLES`] files. That of the feed is smaller than one such merge, so its files move
-/// down at once, and without a further merge.
+/// [`MERGED_MEMTABLES`] files. In a rush, that of the feed is smaller than one such merge, so its
+/// files move down at once, and without a further merge.
 fn table_bytes(name: &[u8]) -> u64 {
     let mebibytes = match name {
         // No level becomes full. The merges of tiers have their own size of files.

@@ -8,7 +8,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use super::body::DocumentBody;
 use crate::{
     id::{PrefixedId, Uid},
-    json_text::parse_text,
+    text_parser::parse_text,
 };
 
 /// Id of a document of kind `T`. Serialized as text, such as `cat_01m7…`, because documents are

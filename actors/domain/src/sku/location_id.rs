@@ -7,7 +7,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::{
     id::{BadId, PrefixedId, Uid},
-    json_text::parse_text,
+    text_parser::parse_text,
 };
 
 /// Id of a location's document, or [`Self::DEFAULT`].
