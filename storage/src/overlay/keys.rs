@@ -45,7 +45,7 @@ type Layer = Box<[AtomicU64]>;
 /// A growing set with one writer and any number of readers. It may report keys that it does not
 /// hold, but never misses one that it holds.
 #[derive(Default)]
-struct Filter {
+pub(super) struct Filter {
     layers: [OnceLock<Layer>; LAYERS_MAX],
     keys: AtomicU64,
 }
@@ -65,7 +65,7 @@ fn marks(head: KeyHead, layer: &[AtomicU64]) -> (usize, [u64; BLOCK_WORDS]) {
 
 impl Filter {
     /// Adds a key. Only one thread may call this at a time.
-    fn insert(&self, head: KeyHead) {
+    pub(super) fn insert(&self, head: KeyHead) {
         let keys = self.keys.load(Ordering::Relaxed);
         // Capacities double, so layers are full after 1, 3, 7 … times the first one's capacity.
         let at = ((keys / LAYER_KEYS + 1).ilog2() as usize).min(LAYERS_MAX - 1);
@@ -82,7 +82,7 @@ impl Filter {
         self.keys.store(keys + 1, Ordering::Relaxed);
     }
 
-    fn may_hold(&self, head: KeyHead) -> bool {
+    pub(super) fn may_hold(&self, head: KeyHead) -> bool {
         let is_in = |layer: &Layer| {
             let (from, masks) = marks(head, layer);
             let block = &layer[from..from + BLOCK_WORDS];

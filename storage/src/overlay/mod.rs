@@ -24,6 +24,7 @@ mod cache;
 mod gaps;
 mod keys;
 mod run;
+mod stack;
 mod stored;
 #[cfg(test)]
 mod tests;
@@ -43,6 +44,7 @@ use parking_lot::{Condvar, Mutex, MutexGuard, RwLock};
 pub(crate) use self::run::Run;
 use self::{
     keys::{Known, Reader},
+    stack::RunStack,
     stored::StoreView,
     view::{OverlayState, OverlayView},
 };
@@ -52,9 +54,6 @@ use crate::{
     keyspaces::Keyspace,
     rows::{RowOptions, RowStats, RowView, Rows, check_bucket_count, check_buckets, check_empty, check_next},
 };
-
-/// A newer run is merged into the next older one if it has at least 1/`MERGE_RATIO` of its rows.
-const MERGE_RATIO: usize = 2;
 
 /// A flush starts when this fraction (1/`SPARE_OF_BOUND`) of the memory limit is left. Commits can
 /// use it until the flush has frozen the runs.
@@ -140,8 +139,7 @@ impl<B: Base> Overlay<B> {
         let version = base.next();
         let (keys, reader) = keys::of_store(&view);
         let writer = OverlayWriter { reader, ingesting: false, urgency: FlushUrgency::Nothing };
-        let state =
-            OverlayState { base: StoreView::new(view, options), frozen: Vec::new(), active: Vec::new(), keys, version };
+        let state = OverlayState::without_runs(StoreView::new(view, options), keys, version);
         let base_stats = Mutex::new(base.stats());
         let shared = Arc::new(OverlayShared {
             base,
@@ -203,7 +201,7 @@ impl<B: Base> OverlayShared<B> {
 
     /// Publishes a view of the store that contains everything committed.
     fn publish_base(&self, base: Arc<StoreView>, keys: Arc<Known>, version: u64) {
-        self.publish(|_| OverlayState { base, frozen: Vec::new(), active: Vec::new(), keys, version });
+        self.publish(|_| OverlayState::without_runs(base, keys, version));
         self.version.store(version, Ordering::Release);
     }
 
@@ -254,18 +252,16 @@ impl<B: Base> OverlayShared<B> {
             self.check_failed()?;
             writer.urgency = FlushUrgency::Nothing;
             let state = self.state();
-            if state.active.is_empty() {
+            if state.active.runs.is_empty() {
                 return Ok(());
             }
             self.publish(|state| OverlayState {
-                base: state.base.clone(),
                 frozen: state.active.clone(),
-                active: Vec::new(),
-                keys: state.keys.clone(),
-                version: state.version,
+                active: RunStack::default(),
+                ..state.clone()
             });
             self.room.notify_all();
-            (state.active.clone(), state.version)
+            (state.active.runs.clone(), state.version)
         };
         self.begun.fetch_add(1, Ordering::AcqRel);
         // Under load one flush follows the other, and `stats` finds no moment to read them itself.
@@ -279,13 +275,7 @@ impl<B: Base> OverlayShared<B> {
         let _writer = self.writer.lock();
         let result = match written {
             Ok(view) => {
-                self.publish(|state| OverlayState {
-                    base: view,
-                    frozen: Vec::new(),
-                    active: state.active.clone(),
-                    keys: state.keys.clone(),
-                    version: state.version,
-                });
+                self.publish(|state| OverlayState { base: view, frozen: RunStack::default(), ..state.clone() });
                 Ok(())
             }
             Err(error) => {
@@ -305,13 +295,7 @@ impl<B: Base> OverlayShared<B> {
         let base = self.state().base.followed_by(self.base.view()?.into(), &Run::default());
 
         let _writer = self.writer.lock();
-        self.publish(|state| OverlayState {
-            base,
-            frozen: Vec::new(),
-            active: state.active.clone(),
-            keys: state.keys.clone(),
-            version: state.version,
-        });
+        self.publish(|state| OverlayState { base, ..state.clone() });
         Ok(())
     }
 
@@ -363,19 +347,10 @@ impl<B: Base> OverlayShared<B> {
     fn put(&self, writer: &mut OverlayWriter, batch: Batch) {
         let version = batch.applied() + 1;
         let keys = self.note_keys(&batch);
-        let run = Arc::new(Run::of(batch));
+        let run = Run::of(batch);
         let mut bytes = 0;
         self.publish(|state| {
-            let mut active = Vec::with_capacity(state.active.len() + 1);
-            active.extend(state.active.iter().cloned());
-            active.push(run);
-            while let [.., older, newer] = active.as_slice()
-                && newer.rows() * MERGE_RATIO >= older.rows()
-            {
-                let merged = Arc::new(Run::merge(older, newer));
-                active.truncate(active.len() - 2);
-                active.push(merged);
-            }
+            let active = state.active.with(run);
             let next = OverlayState { base: state.base.clone(), frozen: state.frozen.clone(), active, keys, version };
             bytes = next.active_bytes();
             next
@@ -418,8 +393,8 @@ impl<B: Base> Rows for Overlay<B> {
         if batch.buckets_written().any(|bucket| shared.state().is_dropped(Keyspace::Outcomes(bucket))) {
             shared.flush()?;
         }
-        let is_direct = shared.options.overlay_bytes == 0;
-        let _one = is_direct.then(|| shared.flushing.lock());
+        let is_disabled = shared.options.overlay_bytes == 0;
+        let _one = is_disabled.then(|| shared.flushing.lock());
         let mut writer = shared.writer.lock();
         if writer.ingesting {
             return Err(Error::OutOfOrder("commit during an ingest".into()));
@@ -428,7 +403,7 @@ impl<B: Base> Rows for Overlay<B> {
         check_buckets(&batch)?;
         let buckets = shared.state().keys.clone();
         check_bucket_count(buckets.len() + batch.buckets_written().filter(|new| !buckets.contains_key(new)).count())?;
-        if is_direct {
+        if is_disabled {
             shared.put_through(batch)?;
         } else {
             shared.wait_for_room(&mut writer)?;

@@ -55,7 +55,7 @@ pub(crate) struct Run {
 /// A key to search for.
 pub(super) struct Probe<'a> {
     pub(super) head: [u64; 3],
-    key: &'a [u8],
+    pub(super) key: &'a [u8],
 }
 
 impl<'a> Probe<'a> {

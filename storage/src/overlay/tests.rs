@@ -136,7 +136,7 @@ fn runs_are_few_however_many_batches_there_are() {
     let scene = scene(100_000_000);
     for index in 1..=2_000 {
         scene.rows.commit(batch(index)).unwrap();
-        assert!(scene.rows.shared.state().active.len() <= 12);
+        assert!(scene.rows.shared.state().active.runs.len() <= 12);
     }
     assert_eq!(count(&*scene.rows.view().unwrap()), 2_000);
 }

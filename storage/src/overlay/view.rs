@@ -6,6 +6,7 @@ use std::{cmp::Ordering, collections::BTreeSet, iter::Peekable, ops::Bound, sync
 use super::{
     keys::Known,
     run::{Probe, Run, RunSlot},
+    stack::RunStack,
     stored::StoreView,
 };
 use crate::{
@@ -16,13 +17,14 @@ use crate::{
 };
 
 /// The state that readers see. It is never changed, only replaced.
+#[derive(Clone)]
 pub(super) struct OverlayState {
     /// View of the store on disk. It contains none of the runs.
     pub(super) base: Arc<StoreView>,
-    /// Runs that a flush is writing to the store, oldest first. Empty if there is no flush.
-    pub(super) frozen: Vec<Arc<Run>>,
-    /// Runs committed after the last flush began, oldest first. Each is larger than the next.
-    pub(super) active: Vec<Arc<Run>>,
+    /// Runs that a flush is writing to the store. Empty if there is no flush.
+    pub(super) frozen: RunStack,
+    /// Runs committed after the last flush began.
+    pub(super) active: RunStack,
     /// Filters with the keys of all Outcomes buckets.
     pub(super) keys: Arc<Known>,
     /// Applied index plus one.
@@ -30,9 +32,18 @@ pub(super) struct OverlayState {
 }
 
 impl OverlayState {
+    /// Returns a state in which the store contains everything committed.
+    pub(super) fn without_runs(base: Arc<StoreView>, keys: Arc<Known>, version: u64) -> Self {
+        Self { base, frozen: RunStack::default(), active: RunStack::default(), keys, version }
+    }
+
     /// All runs, newest first.
     fn runs(&self) -> impl Iterator<Item = &Run> {
-        self.active.iter().rev().chain(self.frozen.iter().rev()).map(|run| &**run)
+        self.active.runs.iter().rev().chain(self.frozen.runs.iter().rev()).map(|run| &**run)
+    }
+
+    fn find(&self, keyspace: Keyspace, probe: &Probe<'_>) -> Option<Option<&[u8]>> {
+        self.active.find(keyspace, probe).or_else(|| self.frozen.find(keyspace, probe))
     }
 
     /// Whether a bucket is dropped, although the runs or the store still have its rows.
@@ -47,20 +58,19 @@ impl OverlayState {
         {
             return Ok(None);
         }
-        match self.runs().find_map(|run| run.find(keyspace, &probe)) {
+        match self.find(keyspace, &probe) {
             Some(found) => Ok(found.map(<[u8]>::to_vec)),
             None => self.base.get(keyspace, key),
         }
     }
 
     pub(super) fn is_in_memory(&self, keyspace: Keyspace, key: &[u8]) -> bool {
-        let probe = Probe::new(key);
-        self.base.is_cached(keyspace, key) || self.runs().any(|run| run.find(keyspace, &probe).is_some())
+        self.base.is_cached(keyspace, key) || self.find(keyspace, &Probe::new(key)).is_some()
     }
 
     /// Memory used by the runs that are not being flushed, in bytes.
     pub(super) fn active_bytes(&self) -> usize {
-        self.active.iter().map(|run| run.bytes()).sum()
+        self.active.runs.iter().map(|run| run.bytes()).sum()
     }
 
     /// Memory used by all runs, in bytes, including those being flushed.
