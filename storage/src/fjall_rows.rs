@@ -83,9 +83,10 @@ use crate::{
 
 const BUCKETS_VERSION: u8 = 1;
 
-/// Feature level from which runs get direct files and new buckets have tiers. Earlier releases
-/// would neither remove the rows of a file without its batch, nor merge such a bucket.
-const DIRECT_FILES_LEVEL: u32 = 10;
+/// Feature level from which runs get direct files, new buckets have tiers, and events are not split.
+/// Earlier releases would neither remove the rows of a file without its batch, nor merge such a
+/// bucket.
+const LAYOUT_LEVEL: u32 = 10;
 
 /// Directory in which fjall stores the keyspaces. fjall syncs their contents; this module syncs
 /// their names.
@@ -134,8 +135,8 @@ pub struct FjallRows {
     writer: Mutex<Writer>,
     /// Written before each commit, because a disk that hangs would block a question to fjall.
     is_throttled: AtomicBool,
-    /// Whether the rows have reached [`DIRECT_FILES_LEVEL`].
-    has_direct_files: AtomicBool,
+    /// Whether the rows have reached [`LAYOUT_LEVEL`].
+    is_at_layout_level: AtomicBool,
     /// Size of the memtables that were flushed before direct files. fjall still counts them.
     flushed_bytes: AtomicU64,
     options: RowOptions,
@@ -364,7 +365,7 @@ impl FjallRows {
             version: AtomicU64::new(version),
             writer: Mutex::new(Writer::default()),
             is_throttled: AtomicBool::new(false),
-            has_direct_files: AtomicBool::new(false),
+            is_at_layout_level: AtomicBool::new(false),
             flushed_bytes: AtomicU64::new(0),
             options: *options,
             commits,
@@ -387,15 +388,16 @@ impl FjallRows {
         let batch = OwnedWriteBatch::with_capacity(self.database.clone(), rows);
         let mut out = StoreBatch::new(batch, self.data_key.clone()).durability(Some(PersistMode::Buffer));
         // A compressed row of an encrypted store must be short.
-        out.keeps_events_whole = self.data_key.is_none() && self.has_direct_files.load(Ordering::Relaxed);
+        if self.data_key.is_none() && self.is_at_layout_level.load(Ordering::Relaxed) {
+            out.unsplit = Some(self.handles.read().feed.keyspace.clone());
+        }
         out
     }
 
-    /// Sets `has_direct_files` by the feature level among these rows, if they contain it.
-    fn note_level<'a>(&self, mut rows: impl Iterator<Item = (Keyspace, &'a [u8], Option<&'a [u8]>)>) {
-        let state = rows.find(|(keyspace, key, _)| *keyspace == Keyspace::Meta && *key == meta::STATE);
-        if let Some(state) = state.and_then(|(_, _, value)| codec::decode::<StateHeader>(value?).ok()) {
-            self.has_direct_files.store(state.feature_level >= DIRECT_FILES_LEVEL, Ordering::Relaxed);
+    /// Takes the feature level from a new value of the row [`meta::STATE`].
+    fn note_level(&self, state: Option<&[u8]>) {
+        if let Some(state) = state.and_then(|value| codec::decode::<StateHeader>(value).ok()) {
+            self.is_at_layout_level.store(state.feature_level >= LAYOUT_LEVEL, Ordering::Relaxed);
         }
     }
 
@@ -409,7 +411,7 @@ impl FjallRows {
         check_bucket_count(current.outcomes.len() + missing.len())?;
         let mut handles = Keyspaces::clone(&current);
         for bucket in missing {
-            let name = bucket_name(bucket, version, self.has_direct_files.load(Ordering::Relaxed));
+            let name = bucket_name(bucket, version, self.is_at_layout_level.load(Ordering::Relaxed));
             let keyspace = self
                 .database
                 .keyspace(&name, || keyspace_options(&name, &self.options))
@@ -587,7 +589,7 @@ impl Rows for FjallRows {
         }
         check_next(self.version.load(Ordering::Acquire), batch.applied())?;
         check_buckets(&batch)?;
-        self.note_level(batch.changes().map(|change| (change.keyspace, change.key(), change.value())));
+        self.note_level(written_state(batch.changes()));
         let handles = self.with_buckets(batch.buckets_written(), batch.applied() + 1)?;
         self.write(&mut writer, batch.applied(), batch.len(), &handles, batch.changes(), &batch.dropped)?;
         let took_us = u64::try_from(started.elapsed().as_micros()).unwrap_or(u64::MAX);
@@ -622,7 +624,8 @@ impl Rows for FjallRows {
         }
         writer.ingesting = true;
         let buckets = rows.iter().filter_map(|(keyspace, _, _)| keyspace.bucket());
-        self.note_level(rows.iter().map(|(keyspace, key, value)| (*keyspace, &key[..], Some(&value[..]))));
+        let state = rows.iter().find(|(keyspace, key, _)| *keyspace == Keyspace::Meta && key == meta::STATE);
+        self.note_level(state.map(|(_, _, value)| &value[..]));
         let handles = self.with_buckets(buckets, 0)?;
         let mut out = self.new_batch(rows.len()).compressing();
         let Writer { key, value, .. } = &mut *writer;
@@ -695,7 +698,7 @@ impl Base for FjallRows {
 
     fn commit_run(&self, run: &Run, applied: u64) -> Result<()> {
         let mut writer = self.writer.lock();
-        self.note_level(run.changes().map(|change| (change.keyspace, change.key(), change.value())));
+        self.note_level(written_state(run.changes_of(Keyspace::Meta)));
         // A restore can begin and drop more buckets in one run than may exist at a time.
         let buckets = run.keyspaces().filter_map(Keyspace::bucket).filter(|bucket| !run.dropped.contains(bucket));
         let handles = self.with_buckets(buckets, applied + 1)?;
@@ -730,6 +733,10 @@ fn open_database(dir: &Path, options: &RowOptions) -> fjall::Result<Database> {
         .open()
 }
 
+fn written_state<'a>(mut changes: impl Iterator<Item = RowChange<'a>>) -> Option<&'a [u8]> {
+    changes.find(|change| change.keyspace == Keyspace::Meta && change.key() == meta::STATE)?.value()
+}
+
 fn bucket_name(bucket: u32, created: u64, is_tiered: bool) -> String {
     format!("{BUCKET_PREFIX}{bucket}-{created}{}", if is_tiered { TIERED_SUFFIX } else { "" })
 }
@@ -743,8 +750,7 @@ fn put(
     key: &mut Vec<u8>,
     value: &mut Vec<u8>,
 ) {
-    let is_whole = out.keeps_events_whole && handle.keyspace.name().as_bytes() == b"feed";
-    let parts = if is_whole { 0 } else { row_format::continuations(bytes.len()) };
+    let parts = if out.splits(&handle.keyspace) { row_format::continuations(bytes.len()) } else { 0 };
     out.insert(&handle.keyspace, row_format::row_key(name, key), row_format::head(bytes, parts, value));
     for part in 0..parts {
         out.insert(
@@ -753,16 +759,28 @@ fn put(
             row_format::continuation(bytes, part),
         );
     }
-    for part in parts..row_format::continuations(old_bytes) {
+    for part in parts..stored_parts(out, handle, name, old_bytes, key) {
         out.remove(&handle.keyspace, row_format::continuation_key(name, part, key));
     }
 }
 
 fn remove(out: &mut StoreBatch, handle: &Handle, name: &[u8], old_bytes: usize, key: &mut Vec<u8>) {
     out.remove(&handle.keyspace, row_format::row_key(name, key));
-    for part in 0..row_format::continuations(old_bytes) {
+    for part in 0..stored_parts(out, handle, name, old_bytes, key) {
         out.remove(&handle.keyspace, row_format::continuation_key(name, part, key));
     }
+}
+
+/// Returns the number of continuations that a stored row may have. A long event has some only if it
+/// was written before [`LAYOUT_LEVEL`].
+fn stored_parts(out: &StoreBatch, handle: &Handle, name: &[u8], bytes: usize, key: &mut Vec<u8>) -> u16 {
+    let parts = row_format::continuations(bytes);
+    if parts == 0 || out.splits(&handle.keyspace) {
+        return parts;
+    }
+    // Removing a continuation that does not exist is harmless, so a failed read counts as a find.
+    let is_split = handle.keyspace.contains_key(row_format::continuation_key(name, 0, key)).unwrap_or(true);
+    if is_split { parts } else { 0 }
 }
 
 /// Writes the markers of all keyspaces. The marker of Meta is the last row of the batch.

@@ -42,7 +42,7 @@ impl FjallRows {
     /// out.
     pub(super) fn write_direct_files(&self, run: &Run, handles: &Keyspaces<Handle>) -> Result<Vec<Keyspace>> {
         // In a store without a batch, files would look like those of an unfinished ingest.
-        if !self.has_direct_files.load(Ordering::Relaxed) || self.version.load(Ordering::Acquire) == 0 {
+        if !self.is_at_layout_level.load(Ordering::Relaxed) || self.version.load(Ordering::Acquire) == 0 {
             return Ok(Vec::new());
         }
         let keeps_order = |keyspace| KeyCipher::of(self.data_key.as_deref(), keyspace).is_none();

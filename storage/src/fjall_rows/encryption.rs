@@ -55,19 +55,23 @@ pub(super) struct StoreBatch {
     batch: OwnedWriteBatch,
     data_key: Option<Arc<DataKey>>,
     compresses: bool,
-    /// Continuations sort after all rows. A file of the feed with both would overlap every later
-    /// one, which then could not move down a level without a merge.
-    pub(super) keeps_events_whole: bool,
+    /// The feed, if its long values are stored whole. Continuations sort after all rows, so a file
+    /// with one would overlap all later files, and fjall would have to merge them.
+    pub(super) unsplit: Option<Keyspace>,
     encrypted: Vec<u8>,
 }
 
 impl StoreBatch {
     pub(super) fn new(batch: OwnedWriteBatch, data_key: Option<Arc<DataKey>>) -> Self {
-        Self { batch, data_key, compresses: false, keeps_events_whole: false, encrypted: Vec::new() }
+        Self { batch, data_key, compresses: false, unsplit: None, encrypted: Vec::new() }
     }
 
     pub(super) fn compressing(self) -> Self {
         Self { compresses: true, ..self }
+    }
+
+    pub(super) fn splits(&self, keyspace: &Keyspace) -> bool {
+        self.unsplit.as_ref() != Some(keyspace)
     }
 
     pub(super) fn insert(&mut self, keyspace: &Keyspace, key: &[u8], value: &[u8]) {

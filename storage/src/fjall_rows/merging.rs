@@ -38,8 +38,8 @@ pub(super) fn may_halt(keyspace: &Keyspace) -> bool {
     is_behind(keyspace) || keyspace.tree.sealed_memtable_count() >= SEALED_MAX
 }
 
-/// One thread for the keyspaces with levels, and one for each tier, because a merge of the last may
-/// take a minute. Each runs only while it has work.
+/// The threads that merge: one for all keyspaces with levels, and one for each tier. A merge in the
+/// last tier may take a minute, and must not delay the others. A thread runs only while it has work.
 #[derive(Default)]
 pub(super) struct Merger {
     levels: MergeThread,
@@ -95,8 +95,8 @@ impl Merger {
     }
 }
 
-/// Merges once where most is waiting, or else where the last merge may have overfilled a level.
-/// Returns false if there is no such keyspace.
+/// Runs one merge in the keyspace with the most unmerged files. If none is behind, it continues in
+/// `unsettled`, where the last merge may have overfilled a level. Returns false if nothing is left.
 fn merge_level(keyspaces: &[Keyspace], unsettled: &mut Option<usize>, unread_seqno: SeqNo) -> lsm_tree::Result<bool> {
     let behind = (0..keyspaces.len()).filter(|at| is_behind(&keyspaces[*at]));
     let Some(at) = behind.max_by_key(|at| keyspaces[*at].tree.l0_run_count()).or(*unsettled) else {

@@ -100,8 +100,7 @@ impl RewritableRows {
         };
 
         let store = FjallRows::create(dir, &old.options)?.encrypted_with(self.keys.current())?;
-        let state = old.get(Keyspace::Meta, STATE)?;
-        store.note_level([(Keyspace::Meta, STATE, state.as_deref())].into_iter());
+        store.note_level(old.get(Keyspace::Meta, STATE)?.as_deref());
         let mut copy = RowCopy { original: self, store, last: None, is_whole: false };
         *self.backlog.lock() = Some(Backlog::default());
         while !copy.is_whole {

@@ -34,12 +34,12 @@ pub(super) fn memtable_bytes(name: &[u8], options: &RowOptions) -> u64 {
     bytes.max(MEMTABLE_BYTES_MIN)
 }
 
-/// Size of a sorted file, in bytes. Each merge of new files rewrites the first level, which holds
-/// [`MERGED_MEMTABLES`] files. In a rush, that of the feed is smaller than one such merge, so its
-/// files move down at once, and without a further merge.
+/// Size of a sorted file, in bytes. The first level holds [`MERGED_MEMTABLES`] files, and each merge
+/// of new files rewrites it. The feed's files are so small that a busy shop overfills this level
+/// with every merge. fjall then moves them to the next level instead of rewriting them.
 fn table_bytes(name: &[u8]) -> u64 {
     let mebibytes = match name {
-        // No level becomes full. The merges of tiers have their own size of files.
+        // This size keeps fjall from ever seeing a full level. Merges of tiers ignore it.
         _ if is_tiered(name) => 1 << 20,
         b"feed" => 5,
         b"entity" => 8,

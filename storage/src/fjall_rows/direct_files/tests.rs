@@ -1,12 +1,12 @@
 //! The comments name the reports of other stores from which a test is taken.
 
-use std::{fs, os::unix::fs::FileExt, path::PathBuf, sync::Arc};
+use std::{fs, io, os::unix::fs::FileExt, path::PathBuf, sync::Arc};
 
 use tempfile::TempDir;
 
 use super::{
     super::{
-        DIRECT_FILES_LEVEL,
+        LAYOUT_LEVEL,
         rewriting::RewritableRows,
         tiers::{self, TIER_RUNS},
     },
@@ -44,7 +44,7 @@ fn response_key(number: u64) -> [u8; 8] {
 
 impl Store {
     fn new() -> Self {
-        Self::with(DIRECT_FILES_LEVEL, DiskKeys::default())
+        Self::with(LAYOUT_LEVEL, DiskKeys::default())
     }
 
     /// Returns a store after one sale, which is always written through the journal.
@@ -116,6 +116,15 @@ impl Store {
         batch_ends(&journal_files(&self.path()).unwrap().pop().unwrap().1).pop().unwrap().0
     }
 
+    /// Damages the journal of the stopped store, and checks that only the first sale is left.
+    #[track_caller]
+    fn restart_with_damage(&mut self, damage: impl FnOnce(fs::File) -> io::Result<()>) {
+        self.rows = None;
+        damage(fs::OpenOptions::new().write(true).open(self.path().join("0.jnl")).unwrap()).unwrap();
+        let rows = FjallRows::open(&self.path(), &options(), &self.keys, 1).unwrap().unwrap();
+        assert_eq!((rows.applied(), scrub(&*rows.view().unwrap()).unwrap().digest), (1, self.digest));
+    }
+
     fn files_on_disk(&self, keyspace: Keyspace) -> Vec<PathBuf> {
         let files = fs::read_dir(self.keyspace(keyspace).path().join("tables")).unwrap();
         files.map(|file| file.unwrap().path()).collect()
@@ -140,11 +149,11 @@ fn direct_files_bypass_the_journal_and_outlive_a_restart() {
 
 #[test]
 fn until_an_upgrade_is_finished_there_are_no_direct_files_and_buckets_have_levels() {
-    let mut store = Store::with(DIRECT_FILES_LEVEL - 1, DiskKeys::default());
+    let mut store = Store::with(LAYOUT_LEVEL - 1, DiskKeys::default());
     store.sell();
     assert_eq!(store.keyspace(Keyspace::Feed).table_count(), 0);
 
-    store.level = DIRECT_FILES_LEVEL;
+    store.level = LAYOUT_LEVEL;
     store.sell();
     assert_eq!(store.keyspace(BUCKET).table_count(), 0, "the bucket of the earlier level");
     store.commit(store.sale(Keyspace::Outcomes(2)));
@@ -174,12 +183,7 @@ fn a_batch_that_a_power_failure_cuts_off_takes_its_files_along() {
     let mut store = Store::new();
     let end = store.journal_bytes();
     store.rows().commit_run(&Run::of(store.sale(BUCKET)), 2).unwrap();
-    store.rows = None;
-    let journal = fs::OpenOptions::new().write(true).open(store.path().join("0.jnl")).unwrap();
-    journal.set_len(end + 20).unwrap();
-
-    let rows = FjallRows::open(&store.path(), &options(), &store.keys, 1).unwrap().unwrap();
-    assert_eq!((rows.applied(), scrub(&*rows.view().unwrap()).unwrap().digest), (1, store.digest));
+    store.restart_with_damage(|journal| journal.set_len(end + 20));
 }
 
 #[test]
@@ -190,25 +194,34 @@ fn a_hole_inside_a_whole_event_cuts_the_journal_before_its_batch() {
     batch.insert(Keyspace::Feed, b"long", [7; 50_000]);
     store.rows().commit(batch).unwrap();
     assert!(store.keyspace(Keyspace::Feed).prefix([CONTINUATION]).next().is_none());
-    store.rows = None;
-    let journal = fs::OpenOptions::new().write(true).open(store.path().join("0.jnl")).unwrap();
-    journal.write_all_at(&[0; 4_096], end + 20_000).unwrap();
-
-    let rows = FjallRows::open(&store.path(), &options(), &store.keys, 1).unwrap().unwrap();
-    assert_eq!((rows.applied(), scrub(&*rows.view().unwrap()).unwrap().digest), (1, store.digest));
+    store.restart_with_damage(|journal| journal.write_all_at(&[0; 4_096], end + 20_000));
 }
 
 #[test]
 fn an_event_that_an_earlier_level_has_split_is_replaced_without_leftovers() {
-    let mut store = Store::with(DIRECT_FILES_LEVEL - 1, DiskKeys::default());
+    let mut store = Store::with(LAYOUT_LEVEL - 1, DiskKeys::default());
     let parts = |store: &Store| store.keyspace(Keyspace::Feed).prefix([CONTINUATION]).count();
     let before = parts(&store);
-    store.level = DIRECT_FILES_LEVEL;
+    store.level = LAYOUT_LEVEL;
     let mut batch = store.sale(BUCKET);
     batch.replace(Keyspace::Feed, ROWS.to_be_bytes(), &EVENT, [8; 9_000]);
     store.commit(batch);
     store.restart();
     assert_eq!(before - parts(&store), 2);
+}
+
+#[test]
+fn removing_an_event_leaves_one_tombstone_for_each_part_that_it_had() {
+    for (level, parts) in [(LAYOUT_LEVEL - 1, 3), (LAYOUT_LEVEL, 1)] {
+        let mut store = Store::with(level, DiskKeys::default());
+        store.level = LAYOUT_LEVEL;
+        let mut batch = store.sale(BUCKET);
+        batch.remove(Keyspace::Feed, ROWS.to_be_bytes(), &EVENT);
+        store.commit(batch);
+        store.rows().flush(Keyspace::Feed);
+        assert_eq!(store.keyspace(Keyspace::Feed).tree.tombstone_count(), parts);
+        store.restart();
+    }
 }
 
 #[test]
@@ -304,7 +317,7 @@ fn the_files_of_an_encrypted_store_are_encrypted() {
     let dir = tempfile::tempdir().unwrap();
     let disk: Arc<dyn crate::Disk> = Arc::new(FileDisk::new(dir.path(), options()).unwrap());
     disk.keys().protect(&[], DiskCipher::AesGcm).unwrap();
-    let mut store = Store::with(DIRECT_FILES_LEVEL, disk.keys().clone());
+    let mut store = Store::with(LAYOUT_LEVEL, disk.keys().clone());
     store.sell();
     let files = store.files_on_disk(BUCKET);
     assert!(!files.is_empty());
