@@ -72,7 +72,7 @@ impl Settings {
         Overrides::none()
             .set("raft", "log_bytes_max", 32 << 20)
             .set("raft", "snapshot_log_bytes", 4 << 20)
-            .set("storage", "memtable_bytes", 2 << 20)
+            .set("storage", "memtable_bytes", 1 << 20)
             .set("storage", "journal_bytes_max", 64 << 20)
             .set("storage", "cache_bytes", 32 << 20)
     }
