@@ -78,7 +78,7 @@ pub use agora_media::{
     store::{MediaDirectory, MediaStore},
     worker::{PictureProgram, decode_picture},
 };
-pub use metrics::process::{free_memory_bytes, memory_limit};
+pub use metrics::process::{free_memory_bytes, memory_limit, resident_bytes};
 pub use resources::{document as openapi_document, invented_event, limitable_endpoints, router, set_kinds, start};
 pub use serve::{HttpListeners, serve};
 pub use smoke::invented_deliveries;

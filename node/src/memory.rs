@@ -3,7 +3,7 @@
 //! The default sizes suit a budget of 1 GB, and shrink together in a smaller one. `agora init`
 //! writes every default into the file, so only another value counts as the operator's choice.
 
-use std::{fs, path::Path};
+use std::{path::Path, sync::LazyLock};
 
 use crate::config::{
     Config,
@@ -22,8 +22,9 @@ pub struct MemoryBudget(u64);
 
 impl MemoryBudget {
     pub fn of(config: &Config) -> Self {
+        static HOST_BYTES: LazyLock<Option<f64>> = LazyLock::new(|| agora_api::memory_limit(Path::new("/")));
         match config.memory_bytes {
-            0 => Self(agora_api::memory_limit(Path::new("/")).map_or(u64::MAX, |bytes| bytes as u64)),
+            0 => Self(HOST_BYTES.map_or(u64::MAX, |bytes| bytes as u64)),
             given => Self(given),
         }
     }
@@ -43,14 +44,8 @@ impl MemoryBudget {
 
     /// Whether the process uses more than two thirds of the budget.
     pub fn is_tight(self) -> bool {
-        resident_bytes().is_some_and(|bytes| bytes > self.0 / 3 * 2)
+        agora_api::resident_bytes().is_some_and(|bytes| bytes as u64 > self.0 / 3 * 2)
     }
-}
-
-fn resident_bytes() -> Option<u64> {
-    let status = fs::read_to_string("/proc/self/status").ok()?;
-    let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"))?;
-    Some(line.split_whitespace().next()?.parse::<u64>().ok()? * 1_024)
 }
 
 #[cfg(test)]

@@ -17,15 +17,14 @@ pub fn write(data_dir: &Path, page: &mut MetricsPage) {
     // Field 2 is the program's name in parentheses, and may contain anything.
     let seconds = |field: usize| Some(number(stat.rsplit_once(')')?.1, field - 3)? / TICKS_PER_SECOND);
     let sum = |first: Option<f64>, second: Option<f64>| Some(first? + second?);
-    let bytes = |name: &str| Some(named(&status, name)? * 1_024.0);
     let started = sum(named(&read(root, "proc/stat"), "btime"), seconds(22));
     let files_max = named(&read(root, "proc/self/limits"), "Max open files");
     let written = named(&read(root, "proc/self/io"), "write_bytes:");
     let cores = std::thread::available_parallelism().ok().map(|cores| cpu_limit(root, cores.get() as f64));
     for (name, help, value) in [
         ("process_cpu_seconds_total", "Processor time of all threads.", sum(seconds(14), seconds(15))),
-        ("process_resident_memory_bytes", "Memory in use.", bytes("VmRSS:")),
-        ("process_virtual_memory_bytes", "Address space in use.", bytes("VmSize:")),
+        ("process_resident_memory_bytes", "Memory in use.", resident_bytes()),
+        ("process_virtual_memory_bytes", "Address space in use.", status_bytes("VmSize:")),
         ("process_threads", "Threads of the process.", named(&status, "Threads:")),
         ("process_open_fds", "Open files and sockets.", open_files()),
         ("process_max_fds", "Limit of open files and sockets.", files_max),
@@ -52,6 +51,15 @@ fn number(text: &str, place: usize) -> Option<f64> {
 
 fn named(text: &str, name: &str) -> Option<f64> {
     number(text.lines().find_map(|line| line.strip_prefix(name))?, 0)
+}
+
+fn status_bytes(name: &str) -> Option<f64> {
+    Some(named(&read(Path::new("/"), "proc/self/status"), name)? * 1_024.0)
+}
+
+/// Returns the memory that this process uses, in bytes.
+pub fn resident_bytes() -> Option<f64> {
+    status_bytes("VmRSS:")
 }
 
 fn open_files() -> Option<f64> {

@@ -48,7 +48,8 @@ const LOWEST_PRIORITY: i32 = 19;
 /// Maximum length of the child's error message, in bytes.
 const ERROR_BYTES_MAX: u64 = 2_000;
 /// The keys of the configuration that the copy shares with the node, or their beginnings.
-const SHARED_KEYS: [&str; 6] = [
+const SHARED_KEYS: [&str; 7] = [
+    "node.memory_bytes",
     "node.worker_threads",
     "raft.entr",
     "shop.hosts",
