@@ -83,9 +83,9 @@ use crate::{
 
 const BUCKETS_VERSION: u8 = 1;
 
-/// Feature level from which runs get direct files, new buckets have tiers, and events are not split.
-/// Earlier releases would neither remove the rows of a file without its batch, nor merge such a
-/// bucket.
+/// Feature level from which runs get direct files, new buckets have tiers, and unencrypted events
+/// are not split. Earlier releases would neither remove the rows of a file without its batch, nor
+/// merge such a bucket.
 const LAYOUT_LEVEL: u32 = 10;
 
 /// Directory in which fjall stores the keyspaces. fjall syncs their contents; this module syncs
@@ -771,8 +771,8 @@ fn remove(out: &mut StoreBatch, handle: &Handle, name: &[u8], old_bytes: usize, 
     }
 }
 
-/// Returns the number of continuations that a stored row may have. A long event has some only if it
-/// was written before [`LAYOUT_LEVEL`].
+/// Returns the number of continuations that a stored row may have. An unencrypted event has some
+/// only if it was written before [`LAYOUT_LEVEL`].
 fn stored_parts(out: &StoreBatch, handle: &Handle, name: &[u8], bytes: usize, key: &mut Vec<u8>) -> u16 {
     let parts = row_format::continuations(bytes);
     if parts == 0 || out.splits(&handle.keyspace) {

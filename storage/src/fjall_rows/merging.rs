@@ -39,7 +39,8 @@ pub(super) fn may_halt(keyspace: &Keyspace) -> bool {
 }
 
 /// The threads that merge: one for all keyspaces with levels, and one for each tier. A merge in the
-/// last tier may take a minute, and must not delay the others. A thread runs only while it has work.
+/// last tier may take a minute, and must not delay the others. A thread runs only while it has
+/// work.
 #[derive(Default)]
 pub(super) struct Merger {
     levels: MergeThread,

@@ -34,9 +34,9 @@ pub(super) fn memtable_bytes(name: &[u8], options: &RowOptions) -> u64 {
     bytes.max(MEMTABLE_BYTES_MIN)
 }
 
-/// Size of a sorted file, in bytes. The first level holds [`MERGED_MEMTABLES`] files, and each merge
-/// of new files rewrites it. The feed's files are so small that a busy shop overfills this level
-/// with every merge. fjall then moves them to the next level instead of rewriting them.
+/// Size of a sorted file, in bytes. The first level holds [`MERGED_MEMTABLES`] files, and each
+/// merge of new files rewrites it. The feed's files are so small that a busy shop overfills this
+/// level with every merge. fjall then moves them to the next level instead of rewriting them.
 fn table_bytes(name: &[u8]) -> u64 {
     let mebibytes = match name {
         // This size keeps fjall from ever seeing a full level. Merges of tiers ignore it.

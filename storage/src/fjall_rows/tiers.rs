@@ -1,12 +1,12 @@
 //! Merges the files of Outcomes buckets in tiers, so that a response is written at most four times.
 //!
-//! A *tier* collects sorted runs of files. When it has ten, they are merged into one run of the next
-//! tier. fjall's levels would instead rewrite each row about five times in every level, because the
-//! keys of a bucket are random. Tiers make a lookup search more files, but few responses are ever
-//! read, and the bucket's filter rules out most new keys.
+//! A *tier* collects sorted runs of files. When it has ten, they are merged into one run of the
+//! next tier. fjall's levels would instead rewrite each row about five times in every level,
+//! because the keys of a bucket are random. Tiers make a lookup search more files, but few
+//! responses are ever read, and the bucket's filter rules out most new keys.
 //!
-//! fjall has no tiers, so its own merging is turned off for such a bucket. Each tier uses two of its
-//! levels: one collects the runs, and the next receives the result of their merge.
+//! fjall has no tiers, so its own merging is turned off for such a bucket. Each tier uses two of
+//! its levels: one collects the runs, and the next receives the result of their merge.
 
 use std::sync::Arc;
 

@@ -21,6 +21,7 @@
 //! - A dropped bucket is hidden at once, and deleted by the next flush.
 
 mod cache;
+mod filter;
 mod gaps;
 mod keys;
 mod run;

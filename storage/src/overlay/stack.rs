@@ -8,7 +8,7 @@ use std::sync::Arc;
 use xxhash_rust::xxh3::xxh3_128;
 
 use super::{
-    keys::{Filter, KeyHead},
+    filter::{Filter, KeyHead},
     run::{Probe, Run},
 };
 use crate::keyspaces::Keyspace;
