@@ -20,6 +20,8 @@ use tokio::{
 use crate::BINARY;
 
 const TIMEOUT: Duration = Duration::from_mins(5);
+/// Length of a soak that only a failure ends, in seconds.
+const DAYS: &str = "200000";
 
 fn start(dir: &Path, words: &[&str]) -> Child {
     let mut command = Command::from(environment::command(BINARY));
@@ -32,18 +34,24 @@ fn signal(pid: u32, signal: Signal) {
     kill_process(Pid::from_raw(pid.try_into().unwrap()).unwrap(), signal).unwrap();
 }
 
-/// Calls `act` with the line that announces a fault, and with the process of a soak that would last
-/// for days.
-async fn ended_at_fault(number: usize, act: impl FnOnce(&str, u32)) -> (String, String) {
+/// Deletes a file without which the rows of a node do not open. A running node does not miss it.
+fn lose_rows(dir: &Path, node: u8) {
+    let nodes = fs::read_dir(dir).unwrap().next().unwrap().unwrap().path();
+    fs::remove_file(nodes.join(format!("data/n{node}/rows-1/version"))).unwrap();
+}
+
+/// Calls `act` with the line that announces a fault, the soak's process and its directory. The soak
+/// must then fail. Returns its figures and its messages.
+async fn ended_at_fault(number: usize, seconds: &str, act: impl FnOnce(&str, u32, &Path)) -> (String, String) {
     let dir = tempfile::tempdir().unwrap();
-    let mut soak = start(dir.path(), &["--seconds", "200000", "--fault-every", "2"]);
+    let mut soak = start(dir.path(), &["--seconds", seconds, "--fault-every", "2"]);
     let mut progress = BufReader::new(soak.stderr.take().unwrap());
     let mut said = String::new();
     let run = async {
         while said.matches("\nfault ").count() < number {
             assert!(progress.read_line(&mut said).await.unwrap() > 0, "{said}");
         }
-        act(said.lines().last().unwrap(), soak.id().unwrap());
+        act(said.lines().last().unwrap(), soak.id().unwrap(), dir.path());
         progress.read_to_string(&mut said).await.unwrap();
         soak.wait_with_output().await.unwrap()
     };
@@ -78,7 +86,7 @@ async fn a_soak_passes_with_faults_does_every_chore_and_plots_memory_and_disk() 
 #[tokio::test]
 async fn an_interrupted_soak_checks_the_books_after_kills_and_pauses() {
     let _turn = Turn::busy();
-    let (figures, said) = ended_at_fault(6, |_, soak| signal(soak, Signal::INT)).await;
+    let (figures, said) = ended_at_fault(6, DAYS, |_, soak, _| signal(soak, Signal::INT)).await;
     assert!(["killing", "pausing", "interrupted"].iter().all(|word| said.contains(word)), "{said}");
     assert!(figures.contains("agree with") && figures.contains("agree for"), "{figures}{said}");
 }
@@ -88,7 +96,7 @@ async fn an_interrupted_soak_checks_the_books_after_kills_and_pauses() {
 #[tokio::test]
 async fn a_node_that_dies_beside_a_fault_ends_the_soak() {
     let _turn = Turn::busy();
-    let kill_another_node = |announcement: &str, soak: u32| {
+    let kill_another_node = |announcement: &str, soak: u32, _: &Path| {
         let file = if announcement.contains("node 3") { "n2.toml" } else { "n3.toml" };
         let children = fs::read_to_string(format!("/proc/{soak}/task/{soak}/children")).unwrap();
         let has_file =
@@ -96,6 +104,20 @@ async fn a_node_that_dies_beside_a_fault_ends_the_soak() {
         signal(children.split_whitespace().find(has_file).unwrap().parse().unwrap(), Signal::KILL);
     };
 
-    let (figures, said) = ended_at_fault(1, kill_another_node).await;
+    let (figures, said) = ended_at_fault(1, DAYS, kill_another_node).await;
     assert!(figures.contains("checkouts per second") && said.contains("(signal 9)"), "{figures}{said}");
+}
+
+#[tokio::test]
+async fn a_node_that_loses_its_rows_in_a_crash_ends_the_soak() {
+    let _turn = Turn::busy();
+    let (_, said) = ended_at_fault(1, DAYS, |_, _, dir| (2..=3).for_each(|node| lose_rows(dir, node))).await;
+    assert!(said.contains("has lost its rows"), "{said}");
+}
+
+#[tokio::test]
+async fn rows_that_no_restart_has_opened_are_verified_at_the_end() {
+    let _turn = Turn::busy();
+    let (_, said) = ended_at_fault(1, "3", |_, _, dir| lose_rows(dir, 1)).await;
+    assert!(said.contains("`agora verify` has failed on node 1"), "{said}");
 }

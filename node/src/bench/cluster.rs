@@ -135,7 +135,23 @@ impl OwnCluster {
             None => pid = self.fleet.start_node(&place)?,
         }
         self.fleet.ready(&self.places).await?;
+
+        // A node rebuilds lost rows by itself, so only its log shows the loss.
+        let log = fs::read(&place.log).with_context(|| format!("cannot read {}", place.log.display()))?;
+        ensure!(!String::from_utf8_lossy(&log).contains("rows given up"), "node {} has lost its rows", place.id);
         Ok(pid)
+    }
+
+    /// Stops the nodes, and checks that the rows of each match its digest.
+    pub async fn verify_rows(&mut self) -> anyhow::Result<()> {
+        self.fleet.stop().await;
+        for place in &self.places {
+            let mut command = Command::new(&self.fleet.program);
+            let output = command.args(["verify", "--config"]).arg(&place.config).kill_on_drop(true).output().await?;
+            let error = String::from_utf8_lossy(&output.stderr);
+            ensure!(output.status.success(), "`agora verify` has failed on node {}: {}", place.id, error.trim());
+        }
+        Ok(())
     }
 
     /// Copies the logs into a directory that is not deleted after the run.
@@ -148,7 +164,7 @@ impl OwnCluster {
     }
 
     /// Stops the nodes and deletes their directory.
-    pub async fn stop(self) {
+    pub async fn stop(mut self) {
         self.fleet.stop().await;
         if let Err(error) = self.dir.close() {
             stderr::say(&format!("agora: cannot remove the temporary directory: {error}"));

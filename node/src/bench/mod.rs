@@ -73,8 +73,16 @@ pub async fn run(command: MeasureCommand) -> anyhow::Result<()> {
         book,
         mock_key: Some(own.mock_key),
     };
-    let result = measure(&scenario, cluster, &mut own, &mut signals, console).await;
-    if result.is_err() && matches!(scenario, Scenario::Soak(_)) {
+    let is_soak = matches!(scenario, Scenario::Soak(_));
+    let mut result = measure(&scenario, cluster, &mut own, &mut signals, console).await;
+    if is_soak && result.is_ok() {
+        console.progress("verifying the rows of each node …");
+        result = tokio::select! {
+            verified = own.verify_rows() => verified,
+            _ = signals.stop() => Err(anyhow!("interrupted")),
+        };
+    }
+    if is_soak && result.is_err() {
         match own.keep_logs() {
             Ok(dir) => stderr::say(&format!("agora: the logs of the nodes are in {}", dir.display())),
             Err(error) => stderr::say(&format!("agora: cannot keep the logs of the nodes: {error}")),

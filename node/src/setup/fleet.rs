@@ -105,7 +105,7 @@ struct RunningNode {
 
 /// The running child processes.
 pub struct Fleet {
-    program: PathBuf,
+    pub program: PathBuf,
     running: Vec<RunningNode>,
     exit_sender: mpsc::Sender<Exited>,
     exits: mpsc::Receiver<Exited>,
@@ -176,12 +176,12 @@ impl Fleet {
 
     /// Stops all children at once by closing their standard input, and kills those that do not stop
     /// within [`STOP_TIMEOUT`].
-    pub async fn stop(mut self) {
+    pub async fn stop(&mut self) {
         for child in &mut self.running {
             child.stdin = None;
         }
         let deadline = Instant::now() + STOP_TIMEOUT;
-        for mut child in self.running {
+        for mut child in self.running.drain(..) {
             let left = deadline.saturating_duration_since(Instant::now());
             if timeout(left, &mut child.done).await.is_err() {
                 stderr::say(&format!(

@@ -108,9 +108,8 @@ async fn import(client: &Client, key: &str, products: usize, round: u64) -> anyh
 }
 
 async fn report(client: &Client) -> anyhow::Result<()> {
-    let now = Timestamp::now();
-    let [from, to] = [now - REPORTED, now].map(|time| time.strftime("%F"));
-    client.get(&format!("/api/v2/reports/sales?from={from}&to={to}&dim=category")).await?;
+    let from = (Timestamp::now() - REPORTED).strftime("%F");
+    client.get(&format!("/api/v2/reports/sales?from={from}&dim=category")).await?;
     client.get("/api/v2/reports/live").await.map(drop)
 }
 

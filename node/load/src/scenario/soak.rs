@@ -43,8 +43,8 @@ pub struct Soak {
     outages: OutageSender,
     rate: f64,
     fault_interval: Duration,
-    /// Number of beginnings and ends of faults, which is odd during one.
-    fault_edges: Cell<u64>,
+    /// Number of faults that have begun.
+    faults: Cell<usize>,
     /// Number of chores that were done, in the order of [`Chore::ALL`].
     done: [Cell<u64>; Chore::ALL.len()],
 }
@@ -59,7 +59,7 @@ pub async fn prepare(args: &SoakArgs, ground: &Ground) -> anyhow::Result<(Prepar
 
     let (prepared, shop) = guests::soak(&args.guests, ground).await?;
     let fault_interval = Duration::from_secs(args.fault_every);
-    Ok((prepared, Soak { shop, outages, rate, fault_interval, fault_edges: Cell::new(0), done: Default::default() }))
+    Ok((prepared, Soak { shop, outages, rate, fault_interval, faults: Cell::new(0), done: Default::default() }))
 }
 
 /// Returns the node and the kind of a fault. Leader and followers take turns, and so do kills and
@@ -84,24 +84,16 @@ impl Soak {
         };
 
         let faults = async {
-            let mut round = 0;
             while rest(self.fault_interval).await {
-                self.cause_fault(round, shared, ground).await;
-                round += 1;
+                self.cause_fault(shared, ground).await;
             }
         };
         let chores = Chore::ALL.into_iter().zip(&self.done).map(async |(chore, done)| {
             let mut round = 0;
             while rest(chore.interval(self.rate).min(length / CHORE_PARTS)).await {
-                let edges = self.fault_edges.get();
-                let result = chore.run(round, &self.shop, ground).await;
-                let has_met_fault = self.fault_edges.get() != edges || edges % 2 == 1;
-                match result {
+                match chore.run(round, &self.shop, ground).await {
                     Ok(is_done) => done.update(|count| count + u64::from(is_done)),
-                    // A backup fails when its node is killed. All other work must survive a fault.
-                    Err(_) if chore == Chore::Backup && has_met_fault => {
-                        shared.record(|recorder| recorder.fault_errors += 1);
-                    }
+                    // A chore's requests are retried, so a fault excuses no error.
                     Err(error) => fail(shared, &format!("{}: {error:#}", chore.plural())),
                 }
                 round += 1;
@@ -113,14 +105,15 @@ impl Soak {
         }
     }
 
-    async fn cause_fault(&self, round: usize, shared: &Shared, ground: &Ground) {
+    async fn cause_fault(&self, shared: &Shared, ground: &Ground) {
         let Some(leader) = find_leader(ground).await else { return fail(shared, "no node leads between two faults") };
+        let round = self.faults.replace(self.faults.get() + 1);
         let (node, fault) = choose_fault(round, leader, ground.cluster.endpoints.len());
         let role = if node == leader { "the leader" } else { "a follower" };
         let verb = if fault == NodeFault::Kill { "killing" } else { "pausing" };
         ground.console.progress(&format!("fault {}: {verb} node {}, {role}", round + 1, node + 1));
 
-        self.set_faulty(true, shared);
+        shared.record(|recorder| recorder.is_faulty = true);
         let (back, pid) = oneshot::channel();
         let outage = NodeOutage { node, fault, length: OUTAGE_MAX.min(self.fault_interval / 4), back };
         // Either fails only if the run is cut short.
@@ -133,18 +126,13 @@ impl Soak {
         let returned = Instant::now();
         shared.reconnect();
         wait(returned + RECOVERY_TIMEOUT, || shared.has_caught_up_with(returned) || shared.is_done()).await;
-        self.set_faulty(false, shared);
+        shared.record(|recorder| recorder.is_faulty = false);
         if returned.elapsed() >= RECOVERY_TIMEOUT {
             fail(shared, "guests still queue long after a fault: lower --rate");
         }
         if let Err(error) = check_still_paid(paid, ground).await {
             fail(shared, &format!("an order that was paid before fault {}: {error:#}", round + 1));
         }
-    }
-
-    fn set_faulty(&self, is_faulty: bool, shared: &Shared) {
-        self.fault_edges.update(|edges| edges + 1);
-        shared.record(|recorder| recorder.is_faulty = is_faulty);
     }
 
     /// Checks the books, and returns the lines for the report.
@@ -162,7 +150,7 @@ impl Soak {
             remark(chore.plural(), done.get().to_string());
         }
 
-        remark("faults", self.fault_edges.get().div_ceil(2).to_string());
+        remark("faults", self.faults.get().to_string());
         remark("errors during faults", shared.look(|recorder| recorder.fault_errors.to_string()));
         remark("checkouts during faults", shared.look(|recorder| recorder.fault_sessions.summary()));
         remark("drift of memory", drift(periods.iter().map(|period| period.memory_bytes.map(|bytes| bytes as f64))));
