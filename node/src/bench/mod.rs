@@ -78,7 +78,7 @@ pub async fn run(command: MeasureCommand) -> anyhow::Result<()> {
     if is_soak && result.is_ok() {
         console.progress("verifying the rows of each node …");
         result = tokio::select! {
-            verified = own.verify_rows() => verified,
+            verified = own.verify_rows() => verified.inspect(|()| console.progress("the soak has passed")),
             _ = signals.stop() => Err(anyhow!("interrupted")),
         };
     }
