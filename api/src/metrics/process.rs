@@ -23,8 +23,8 @@ pub fn write(data_dir: &Path, page: &mut MetricsPage) {
     let cores = std::thread::available_parallelism().ok().map(|cores| cpu_limit(root, cores.get() as f64));
     for (name, help, value) in [
         ("process_cpu_seconds_total", "Processor time of all threads.", sum(seconds(14), seconds(15))),
-        ("process_resident_memory_bytes", "Memory in use.", resident_bytes()),
-        ("process_virtual_memory_bytes", "Address space in use.", status_bytes("VmSize:")),
+        ("process_resident_memory_bytes", "Memory in use.", named_bytes(&status, "VmRSS:")),
+        ("process_virtual_memory_bytes", "Address space in use.", named_bytes(&status, "VmSize:")),
         ("process_threads", "Threads of the process.", named(&status, "Threads:")),
         ("process_open_fds", "Open files and sockets.", open_files()),
         ("process_max_fds", "Limit of open files and sockets.", files_max),
@@ -53,13 +53,14 @@ fn named(text: &str, name: &str) -> Option<f64> {
     number(text.lines().find_map(|line| line.strip_prefix(name))?, 0)
 }
 
-fn status_bytes(name: &str) -> Option<f64> {
-    Some(named(&read(Path::new("/"), "proc/self/status"), name)? * 1_024.0)
+/// Returns a size that the kernel states in kibibytes.
+fn named_bytes(text: &str, name: &str) -> Option<f64> {
+    Some(named(text, name)? * 1_024.0)
 }
 
 /// Returns the memory that this process uses, in bytes.
 pub fn resident_bytes() -> Option<f64> {
-    status_bytes("VmRSS:")
+    named_bytes(&read(Path::new("/"), "proc/self/status"), "VmRSS:")
 }
 
 fn open_files() -> Option<f64> {
@@ -100,14 +101,14 @@ pub fn free_memory_bytes(root: &Path) -> Option<f64> {
         let stat = read(&dir, "memory.stat");
         Some(group_memory_limit(&dir)? - named(&stat, "anon ").or_else(|| named(&stat, "total_rss "))?)
     });
-    let of_host = named(&read(root, "proc/meminfo"), "MemAvailable:").map(|kibibytes| kibibytes * 1_024.0);
+    let of_host = named_bytes(&read(root, "proc/meminfo"), "MemAvailable:");
     of_groups.chain(of_host).reduce(f64::min)
 }
 
 /// Returns the memory that the host and the control groups allow, in bytes.
 pub fn memory_limit(root: &Path) -> Option<f64> {
     let of_groups = groups(root, "memory").into_iter().filter_map(|dir| group_memory_limit(&dir));
-    let of_host = named(&read(root, "proc/meminfo"), "MemTotal:").map(|kibibytes| kibibytes * 1_024.0);
+    let of_host = named_bytes(&read(root, "proc/meminfo"), "MemTotal:");
     // Version 1 writes the absence of a limit as a number near 2^63.
     of_groups.filter(|bytes| *bytes < 1e18).chain(of_host).reduce(f64::min)
 }
