@@ -778,7 +778,7 @@ fn stored_parts(out: &StoreBatch, handle: &Handle, name: &[u8], bytes: usize, ke
     if parts == 0 || out.splits(&handle.keyspace) {
         return parts;
     }
-    // Removing a continuation that does not exist is harmless, so a failed read counts as a find.
+    // After a failed read, assume that the row is split. A needless tombstone is harmless.
     let is_split = handle.keyspace.contains_key(row_format::continuation_key(name, 0, key)).unwrap_or(true);
     if is_split { parts } else { 0 }
 }

@@ -5,6 +5,8 @@ use std::sync::{
     atomic::{AtomicU64, Ordering},
 };
 
+use xxhash_rust::xxh3::xxh3_128;
+
 /// Capacity of the first layer, in keys. Each further layer has twice the capacity of the previous
 /// one.
 const LAYER_KEYS: u64 = 1 << 15;
@@ -19,6 +21,12 @@ const BLOCK_WORDS: usize = 8;
 
 /// The first bytes of a key, sixteen of which are a hash.
 pub(super) type KeyHead = [u64; 3];
+
+/// Returns the head for a key that does not begin with a hash.
+pub(super) fn hashed(key: &[u8]) -> KeyHead {
+    let hash = xxh3_128(key);
+    [(hash >> 64) as u64, hash as u64, 0]
+}
 
 type Layer = Box<[AtomicU64]>;
 
@@ -74,13 +82,10 @@ impl Filter {
 
 #[cfg(test)]
 mod tests {
-    use xxhash_rust::xxh3::xxh3_128;
-
     use super::*;
 
     fn head(number: u64) -> KeyHead {
-        let hash = xxh3_128(&number.to_le_bytes());
-        [(hash >> 64) as u64, hash as u64, 0]
+        hashed(&number.to_le_bytes())
     }
 
     #[test]

@@ -5,10 +5,8 @@
 
 use std::sync::Arc;
 
-use xxhash_rust::xxh3::xxh3_128;
-
 use super::{
-    filter::{Filter, KeyHead},
+    filter::{Filter, hashed},
     run::{Probe, Run},
 };
 use crate::keyspaces::Keyspace;
@@ -24,16 +22,11 @@ pub(super) struct RunStack {
     entities: Arc<Filter>,
 }
 
-fn hashed(key: &[u8]) -> KeyHead {
-    let hash = xxh3_128(key);
-    [(hash >> 64) as u64, hash as u64, 0]
-}
-
 impl RunStack {
     /// Returns this stack with a newer run. Only one thread may call this at a time.
     pub(super) fn with(&self, run: Run) -> Self {
         let keys = run.changes_of(Keyspace::Entity).map(|change| hashed(change.key()));
-        // The filter grows with each insertion, also with that of a key it holds.
+        // A repeated key would use up capacity of the filter.
         keys.filter(|key| !self.entities.may_hold(*key)).for_each(|key| self.entities.insert(key));
 
         let mut runs = Vec::from_iter(self.runs.iter().cloned().chain([Arc::new(run)]));
