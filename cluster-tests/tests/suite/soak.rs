@@ -34,7 +34,7 @@ fn signal(pid: u32, signal: Signal) {
     kill_process(Pid::from_raw(pid.try_into().unwrap()).unwrap(), signal).unwrap();
 }
 
-/// Deletes a file without which the rows of a node do not open. A running node does not miss it.
+/// Deletes a file that a node needs to open its rows. The node reads it only when it starts.
 fn lose_rows(dir: &Path, node: u8) {
     let nodes = fs::read_dir(dir).unwrap().next().unwrap().unwrap().path();
     fs::remove_file(nodes.join(format!("data/n{node}/rows-1/version"))).unwrap();

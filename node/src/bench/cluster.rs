@@ -30,6 +30,9 @@ pub const NODES: u16 = 3;
 /// connections, of which a benchmark opens many, and above those that tests give to their nodes.
 const PORTS: std::ops::Range<u16> = 28_000..32_000;
 
+/// Beginning of the warning that a starting node logs when it discards its rows as damaged.
+const ROWS_DISCARDED: &str = "rows given up";
+
 /// Three nodes in a temporary directory, which is deleted after the benchmark.
 pub struct OwnCluster {
     dir: TempDir,
@@ -138,7 +141,7 @@ impl OwnCluster {
 
         // A node rebuilds lost rows by itself, so only its log shows the loss.
         let log = fs::read(&place.log).with_context(|| format!("cannot read {}", place.log.display()))?;
-        ensure!(!String::from_utf8_lossy(&log).contains("rows given up"), "node {} has lost its rows", place.id);
+        ensure!(!String::from_utf8_lossy(&log).contains(ROWS_DISCARDED), "node {} has lost its rows", place.id);
         Ok(pid)
     }
 

@@ -93,7 +93,7 @@ impl Soak {
             while rest(chore.interval(self.rate).min(length / CHORE_PARTS)).await {
                 match chore.run(round, &self.shop, ground).await {
                     Ok(is_done) => done.update(|count| count + u64::from(is_done)),
-                    // A chore's requests are retried, so a fault excuses no error.
+                    // A chore retries its requests, so its errors count also during a fault.
                     Err(error) => fail(shared, &format!("{}: {error:#}", chore.plural())),
                 }
                 round += 1;
